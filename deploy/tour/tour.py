@@ -98,7 +98,7 @@ class Tour:
             files = [("online-retail", pathlib.Path(self.options.data))]
         else:
             wanted = ("demo", "store", self.work / "store", "--seed", self.options.seed,
-                      "--events", self.options.events)
+                      "--events", self.options.events, "--variants")
             files = [(entry["kind"], pathlib.Path(entry["path"]))
                      for entry in self.souk.ask(*wanted)["files"]]
         for kind, path in files:

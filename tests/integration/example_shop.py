@@ -77,9 +77,10 @@ def search_has_facets_an_order_and_pages():
     ann.wait_for("#total", "“coffee” instead of “cofee”")
     screenshot(ann, "search-phone", 390)
     screenshot(ann, "search")
-    count = int(ann.texts("#brand small")[0])
-    ann.click("#brand a", "")
-    ann.wait_for("#brand [aria-current]", "")
+    count = sum(map(int, ann.texts("#brand small")[:2]))
+    for brand in ann.texts("#brand a")[:2]:
+        ann.click("#brand a", brand)
+        ann.wait_for("#brand [aria-current]", brand)
     assert ann.texts("#total")[0].startswith(f"{count} products")
     ann.evaluate("{ const sort = document.querySelector('select'); sort.value = 'price';"
                  "document.querySelector('main').remove(); sort.dispatchEvent(new Event('change')); }")
@@ -92,7 +93,7 @@ def search_has_facets_an_order_and_pages():
             break
         ann.evaluate("document.querySelector('.grid').remove()")
         ann.click(".chips a", "Next")
-    assert len(set(names)) == len(names) == count > 24 and prices == sorted(prices)
+    assert len(set(names)) == len(names) == count > 24 and prices == sorted(prices), (count, prices)
 
 
 def the_last_unit_leaves_the_other_browser():
@@ -170,8 +171,9 @@ def the_shopper_chooses_a_variant():
     bob.wait_for(".card", "Size: M")
     screenshot(bob, "variant-card")
     bob.click(".card a", "Choose")
-    bob.click(".variants a", "Size: L€44.00")
-    bob.wait_for(".variants [aria-current]", "Size: L")
+    bob.click(".variants a", "L")
+    bob.wait_for(".variants [aria-current]", "L")
+    assert bob.texts(".product .price b") == ["€44.00"]
     assert bob.evaluate("document.querySelector('.product img').src") == f"{shop.origin}/h.jpg"
     screenshot(bob, "variants-phone", 390)
     bob.click(".product button", "Add")
@@ -180,8 +182,38 @@ def the_shopper_chooses_a_variant():
     bob.click("#order", "Place order")
     bob.wait_for("main p", "for €44.00 is placed")
     visit(bob, "sku=H-L")
-    assert bob.texts(".variants a") == ["Size: SSold out", "Size: M€42.00 ", "Size: LSold out"]
+    assert bob.texts(".variants a") == ["S sold out", "M", "L sold out"]
     assert not bob.texts(".product button")
+
+
+def typing_shows_results_and_each_option_has_a_chooser():
+    visit(bob)
+    bob.evaluate("document.querySelector('input').focus()")
+    bob.send("Input.insertText", text="rain jac")
+    bob.wait_for("#matches a", "Rain jacket")
+    screenshot(bob, "typing")
+    bob.click("#matches a", "Rain jacket")
+    for option, value in ("size", "XL"), ("colour", "sage"), ("size", "S"):
+        bob.wait_for(f"[aria-label={option}] a", value)
+        if value not in bob.texts(".variants [aria-current]"):
+            bob.click(f"[aria-label={option}] a", value)
+            bob.wait_for(f"[aria-label={option}] [aria-current]", value)
+    assert sorted(bob.texts(".variants [aria-current]")) == ["S", "sage"]
+    assert bob.texts("[aria-label=size] a") == ["S", "M", "L", "XL"]
+    screenshot(bob, "choosers")
+
+
+def several_sizes_and_a_colour_narrow_a_category():
+    visit(bob, "q=&category=Outdoor")
+    for facet, value in ("category", "Hiking"), ("size", "S"), ("size", "XL"), ("colour", "sage"):
+        bob.click(f"#{facet} a", value)
+        bob.wait_for(f"#{facet} [aria-current]", value)
+    # The sample's 2,000 SKUs end before the gaiters in sage XL.
+    assert bob.texts("#size a") == ["S3", "M3", "L3", "XL2"] and len(bob.texts("#colour a")) == 4
+    cards = bob.texts(".card")
+    assert len(cards) == 3 and all("colour: sage" in card and ("size: S" in card or "size: XL" in card) for card in cards)
+    screenshot(bob, "facets")
+    screenshot(bob, "facets-phone", 390)
 
 
 def a_line_that_is_no_longer_sold_is_marked():
@@ -215,7 +247,7 @@ def localhost_is_redirected_to_the_origin_of_the_key():
         assert (response.status, response.headers["Location"]) == (307, f"{shop.origin}/?q=mug")
 
 
-for file in souk("demo", "store", f"{FOLDER}/store", "--events", "20000")["files"]:
+for file in souk("demo", "store", f"{FOLDER}/store", "--events", "20000", "--variants")["files"]:
     souk("import", file["kind"], file["path"])
 with (socket.socket() as down, contextlib.closing(Browser(f"{FOLDER}/ann")) as ann,
       contextlib.closing(Browser(f"{FOLDER}/bob")) as bob):
@@ -230,6 +262,7 @@ with (socket.socket() as down, contextlib.closing(Browser(f"{FOLDER}/ann")) as a
     for case in (pages_have_distinct_products_with_reasons, search_has_facets_an_order_and_pages,
                  the_last_unit_leaves_the_other_browser, a_lost_response_places_one_order, a_changed_order_is_refused,
                  markup_and_quotes_stay_text, a_reduction_shows_the_prior_price, the_shopper_chooses_a_variant,
+                 typing_shows_results_and_each_option_has_a_chooser, several_sizes_and_a_colour_narrow_a_category,
                  a_line_that_is_no_longer_sold_is_marked, localhost_is_redirected_to_the_origin_of_the_key):
         case()
         assert not ann.problems + bob.problems, ann.problems + bob.problems

@@ -21,7 +21,7 @@ static bool store_options_read(struct cli *cli, struct store_options *out)
         return false;
     }
     *out = (struct store_options){(uint64_t)seed, (uint32_t)skus, (uint32_t)customers,
-                                  (uint32_t)events};
+                                  (uint32_t)events, cli_switch(cli, "variants")};
     return true;
 }
 

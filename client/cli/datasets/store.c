@@ -23,6 +23,8 @@ enum {
     STORE_VISIT_PERCENT = 40, /* of sessions: in a shop and not at home */
     STORE_EMPTY_PERCENT = 4,  /* levels with nothing on hand */
     STORE_COMPANIONS = 3,
+    STORE_SIZES = 4,
+    STORE_VARIANT_STEP = STORE_THEMES * STORE_NOUNS, /* from a SKU to its next variant */
 };
 
 /* The store closes its books on 30 November 2025: no date depends on the day of writing.
@@ -73,6 +75,26 @@ static void store_sku_id(uint32_t index, char out[STORE_ID_BYTES])
              index / STORE_THEMES + 1);
 }
 
+static const struct store_noun *store_noun_of(uint32_t index)
+{
+    const struct store_sku sku = store_sku(index);
+    return &store_themes[sku.theme].nouns[sku.noun];
+}
+
+static bool store_is_variant(const struct store_options *options, uint32_t index)
+{
+    return options->variants && (store_has_sizes(store_noun_of(index)) ||
+                                 store_has_colours(store_noun_of(index)));
+}
+
+/* The first SKU of its product. */
+static uint32_t store_product(const struct store_options *options, uint32_t index)
+{
+    return store_is_variant(options, index)
+               ? index - store_sku(index).variant * STORE_VARIANT_STEP
+               : index;
+}
+
 static void store_cell(FILE *out, const char *text, char end)
 {
     csv_fwrite(out, text, strlen(text));
@@ -96,16 +118,38 @@ static void store_write_locations(const struct store_options *options, FILE *out
 /* About the noun's price, ending in .90 or .50 as prices do. */
 static uint32_t store_cents(const struct store_options *options, uint32_t index)
 {
-    struct rng rng = store_rng(options, "price", index);
+    struct rng rng = store_rng(options, "price", store_product(options, index));
     struct store_sku sku = store_sku(index);
     uint32_t base = store_themes[sku.theme].nouns[sku.noun].cents;
     uint32_t cents = base * (80 + (uint32_t)rng_below(&rng, 50)) / 100;
     return cents < 100 ? 90 : cents / 100 * 100 + (rng_below(&rng, 3) ? 90 : 50);
 }
 
+/* The cells variant, product_id and options. */
+static void store_write_options(const struct store_options *options, uint32_t index,
+                                FILE *out)
+{
+    static const char *const size_names[STORE_SIZES] = {"S", "M", "L", "XL"};
+    static const char *const size_colours[STORE_VARIANTS / STORE_SIZES] = {
+        "ink black", "sky blue", "rust", "sage"};
+    const unsigned variant = store_sku(index).variant;
+    char id[STORE_ID_BYTES], json[STORE_NAME_BYTES];
+    store_sku_id(store_product(options, index), id);
+    fprintf(out, ",P-%s,", id);
+    if (store_has_sizes(store_noun_of(index))) {
+        snprintf(json, sizeof json, "{\"size\":\"%s\",\"colour\":\"%s\"}",
+                 size_names[variant % STORE_SIZES], size_colours[variant / STORE_SIZES]);
+    } else {
+        snprintf(json, sizeof json, "{\"colour\":\"%s\"}",
+                 store_noun_of(index)->variants[variant]);
+    }
+    store_cell(out, json, '\n');
+}
+
 static void store_write_catalog(const struct store_options *options, FILE *out)
 {
-    fputs("sku_id,name,state,brand,category,price,currency,variant\n", out);
+    fprintf(out, "sku_id,name,state,brand,category,price,currency,variant%s\n",
+            options->variants ? ",product_id,options" : "");
     for (uint32_t i = 0; i < options->skus; i++) {
         struct rng rng = store_rng(options, "brand", i % (STORE_THEMES * STORE_NOUNS));
         struct store_sku sku = store_sku(i);
@@ -118,8 +162,9 @@ static void store_write_catalog(const struct store_options *options, FILE *out)
             snprintf(edition, sizeof edition, ", no. %u", sku.edition + 1);
         }
         store_sku_id(i, id);
-        snprintf(name, sizeof name, "%s %s, %s%s", brand, noun->name,
-                 noun->variants[sku.variant], edition);
+        const bool grouped = store_is_variant(options, i);
+        snprintf(name, sizeof name, "%s %s%s%s%s", brand, noun->name, grouped ? "" : ", ",
+                 grouped ? "" : noun->variants[sku.variant], edition);
         fprintf(out, "%s,", id);
         store_cell(out, name, ',');
         fputs("active,", out);
@@ -127,7 +172,12 @@ static void store_write_catalog(const struct store_options *options, FILE *out)
         snprintf(name, sizeof name, "%s/%s", theme->category, noun->category);
         store_cell(out, name, ',');
         fprintf(out, "%u.%02u,EUR,", cents / 100, cents % 100);
-        store_cell(out, noun->variants[sku.variant], '\n');
+        if (grouped) {
+            store_write_options(options, i, out);
+        } else {
+            store_cell(out, noun->variants[sku.variant], options->variants ? ',' : '\n');
+            fputs(options->variants ? ",\n" : "", out);
+        }
     }
 }
 
@@ -246,6 +296,19 @@ static const char *store_session_place(const struct store_options *options,
                                                       : "";
 }
 
+/* Each customer wears one size. */
+static uint32_t store_in_size(const struct store_options *options, uint32_t index,
+                              uint32_t customer)
+{
+    const uint32_t sized = index -
+                           store_sku(index).variant % STORE_SIZES * STORE_VARIANT_STEP +
+                           customer % STORE_SIZES * STORE_VARIANT_STEP;
+    return options->variants && store_has_sizes(store_noun_of(index)) &&
+                   sized < options->skus
+               ? sized
+               : index;
+}
+
 static void store_session_write(struct store_session *session)
 {
     const struct store_options *options = session->options;
@@ -270,6 +333,7 @@ static void store_session_write(struct store_session *session)
         snprintf(session->actor, sizeof session->actor, "C-%05u,", customer + 1);
     }
     for (uint64_t i = 0; i < items; i++) {
+        sku = store_in_size(options, sku, customer);
         store_event(session, "view", sku);
         if (rng_below(rng, 100) < STORE_CART_PERCENT) {
             store_event(session, "cart_add", sku);

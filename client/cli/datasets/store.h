@@ -8,6 +8,7 @@
 #ifndef SOUK_CLIENT_CLI_STORE_H
 #define SOUK_CLIENT_CLI_STORE_H
 
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -26,6 +27,7 @@ struct store_options {
     uint32_t skus;
     uint32_t customers;
     uint32_t events;
+    bool variants; /* goods in sizes or colours are variants of products */
 };
 
 /* What lies in each file; the order in which they are imported. */
@@ -71,6 +73,9 @@ struct store_place {
     const char *address;
     const char *time_zone;
 };
+
+bool store_has_sizes(const struct store_noun *noun);
+bool store_has_colours(const struct store_noun *noun);
 
 extern const struct store_theme store_themes[STORE_THEMES];
 extern const struct store_place store_places[STORE_PLACES];

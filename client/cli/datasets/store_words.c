@@ -110,3 +110,13 @@ const struct store_place store_places[STORE_PLACES] = {
 const char *const store_cities[STORE_CITIES] = {
     "Berlin", "Hamburg", "Leipzig", "Dresden", "Bremen", "Hannover",
     "Köln",   "München", "Kiel",    "Rostock", "Jena",   "Freiburg"};
+
+bool store_has_sizes(const struct store_noun *noun)
+{
+    return noun->variants == sizes;
+}
+
+bool store_has_colours(const struct store_noun *noun)
+{
+    return noun->variants == colours;
+}

@@ -28,7 +28,8 @@ static const struct command rows[] = {
      "gives the same bytes.\n",
      "  souk demo store /tmp/store --seed 7\n",
      {{"seed", "N", "random seed (1)"}, {"skus", "N", "approximate number of SKUs (2000)"},
-      {"customers", "N", "customers (5000)"}, {"events", "N", "events (100000)"}}, cli_demo_store},
+      {"customers", "N", "customers (5000)"}, {"events", "N", "events (100000)"},
+      {"variants", NULL, "group the SKUs into products with sizes and colours"}}, cli_demo_store},
     {"status", "", 0, 0, "show nodes, shards and totals",
      "APPLIED is a shard's last log entry that is durable and visible to reads. FLUSHED is the last\n"
      "entry that a restart need not replay; it catches up within 30 seconds (setting\n"

@@ -46,9 +46,17 @@ export const format = (money) => amount(money).toLocaleString(undefined, { style
 /** @type {(item: Json, name: string) => string | undefined} */
 export const attribute = (item, name) => item.attributes?.find((each) => each.name === name)?.text;
 
-/** @type {(item: Json) => string | undefined} */
-export const variant = (item) =>
-  item.options?.map(({ name, text, number, flag }) => `${name}: ${text ?? number ?? (flag ? "yes" : "no")}`).join(", ");
+/** @type {(item: Json) => Map<string, string>} */
+export const optionsOf = (item) =>
+  new Map(item.options?.map(({ name, text, number, flag }) => [name, text ?? number ?? (flag ? "yes" : "no")]));
+
+/** @type {(item: Json) => string} */
+export const variant = (item) => [...optionsOf(item)].map((option) => option.join(": ")).join(", ");
+
+const SIZES = ["XXS", "XS", "S", "M", "L", "XL", "XXL", "3XL"];
+
+/** @type {(a: string, b: string) => number} */
+export const compareValues = (a, b) => SIZES.indexOf(a) - SIZES.indexOf(b) || a.localeCompare(b, "en", { numeric: true });
 
 /**
  * A reduction is shown against the lowest price of the 30 days before it, as the EU requires.
@@ -66,7 +74,7 @@ export function price(item) {
 export function picture(item) {
   const src = attribute(item, "image");
   if (src) return element("img.picture", { src, alt: "", loading: "lazy" });
-  const { icon, tint } = iconFor(item.name ?? item.skuId);
+  const { icon, tint } = iconFor(`${item.name ?? item.skuId} ${variant(item)}`);
   return element("div.picture", { style: `--tint: ${tint}`, ariaHidden: "true" }, icon);
 }
 
