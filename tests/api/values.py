@@ -63,6 +63,7 @@ POOLS = {
     "when": ["customer.purchase_days >= 1", "customer.funnel_stage = CART"], "percent": ["10", "33.3"],
     "amount": ["0.01", "5"], "query": ["shirt", "red shrit", "so", "cafe 250", "S1"],
     "query_language": ["german", "none"], "sort": ["newest", "price", "-price", "relevance"],
+    "facets": ["brand", "category", "category.next", "options.size", "price"],
     "facet": ["brand", "category", "options.size"], "attribute": ["brand", "colour"],
     "role": ["storefront", "warehouse", "analyst", "support", "operator", "publishable"],
     "origin": ["https://shop.example"], "shopper_address": ["127.0.0.1"], "detail": ["4", "shirt"],
