@@ -215,7 +215,8 @@ static enum status link_move_oldest(struct customer_shard *shard, struct hash128
     return STATUS_OK;
 }
 
-enum status link_add(struct customer_shard *shard, const struct persona_command *command)
+enum status link_add(struct customer_shard *shard, const struct persona_command *command,
+                     bool even_if_merged)
 {
     struct persona_link link = {.visitor = command->other,
                                 .account = command->account,
@@ -225,7 +226,7 @@ enum status link_add(struct customer_shard *shard, const struct persona_command 
     if (!identifier_valid(command->name)) {
         return STATUS_INVALID;
     }
-    if (persona_is_linked(persona_find(shard, command->actor))) {
+    if (!even_if_merged && persona_is_linked(persona_find(shard, command->actor))) {
         return STATUS_ALREADY_EXISTS; /* it was merged into another account */
     }
     if (link_open(shard, command->actor, command->other, &held)) {

@@ -206,7 +206,8 @@ static enum status preference_delete(struct customer_shard *shard,
 
 /* Level 3: a link of a sub-profile, which only a merge makes. */
 static enum status link_of_actor(struct customer_shard *shard,
-                                 const struct persona_command *command)
+                                 const struct persona_command *command,
+                                 bool even_if_merged)
 {
     struct persona_command link = *command;
     if (command->account && command->profile_id.size > 0) {
@@ -214,7 +215,7 @@ static enum status link_of_actor(struct customer_shard *shard,
         persona_profile_add(shard, command->actor, command->profile_id);
         link.actor = persona_profile_actor(command->actor, command->profile_id);
     }
-    return link_add(shard, &link);
+    return link_add(shard, &link, even_if_merged);
 }
 
 void persona_keep_id(struct customer_shard *shard, const struct persona_command *command)
@@ -240,7 +241,7 @@ static void persona_decide(struct customer_shard *shard,
 {
     switch (command->op) {
     case PERSONA_LINK:
-        out->status = link_of_actor(shard, command);
+        out->status = link_of_actor(shard, command, false);
         return;
     case PERSONA_UNLINK:
         out->status = link_release(shard, command);
@@ -340,6 +341,12 @@ void persona_import(struct customer_shard *shard, const struct persona_command *
         }
         if (out->status == STATUS_OK) {
             persona_profile_add(shard, command->actor, command->profile_id);
+            persona_keep_id(shard, command);
+        }
+    } else if (command->op == PERSONA_LINK && shard->feature_level >= FEATURE_LEVEL_5) {
+        /* An interrupted merge leaves links with the merged account, and rows come in any order. */
+        out->status = link_of_actor(shard, command, true);
+        if (out->status == STATUS_OK) {
             persona_keep_id(shard, command);
         }
     } else if (command->op == PERSONA_CONSENT) {

@@ -138,7 +138,7 @@ bool link_copied(const struct customer_shard *shard, struct hash128 owner,
 
 /* link_owner.c: the customer's end of a link */
 MUST_USE enum status link_add(struct customer_shard *shard,
-                              const struct persona_command *command);
+                              const struct persona_command *command, bool even_if_merged);
 MUST_USE enum status link_release(struct customer_shard *shard,
                                   const struct persona_command *command);
 /* True if a clear id went. */

@@ -3,6 +3,7 @@
 import json
 import uuid
 
+import grpc
 from commands import FOLDER, NODES, souk, souk_text
 from nodes import run, until
 
@@ -13,8 +14,8 @@ WITHOUT_PROFILE = ("eve", "fay", "gus", "hal", "ida")
 REFUSED = {"personalization_withdrawn": True, "evidence_withdrawn": True}
 
 
-def view(sku, **actor):
-    assert ORIGINAL.RecordEvents(events=[
+def view(sku, node=ORIGINAL, **actor):
+    assert node.RecordEvents(events=[
         dict(event_id=uuid.uuid4().hex, kind="EVENT_KIND_VIEW", sku_id=sku, **actor)]).stored == 1
 
 
@@ -103,16 +104,46 @@ def state(node):
                         for visitor in ('a "device", too', "shy", "dee-phone", "left", "refuser", "no-events")]}
 
 
-def a_merge_may_be_imported_before_its_account(node):
-    def load(customer, *persona):
-        path = FOLDER / f"{customer}.jsonl"
-        path.write_text(json.dumps({"customer_id": customer, "souk_persona": persona}))
-        souk(node, "import", "customers", path)
+def load(node, customer, *persona):
+    path = FOLDER / f"{customer}.jsonl"
+    path.write_text(json.dumps({"customer_id": customer, "souk_persona": persona}))
+    souk(node, "import", "customers", path)
 
-    load("jo", {"merged_customer_id": "jo-old", "profile_id": "mia"}, {"merged_customer_id": "jo-old"})
+
+def a_merge_may_be_imported_before_its_account(node):
+    load(node, "jo", {"merged_customer_id": "jo-old", "profile_id": "mia"}, {"merged_customer_id": "jo-old"})
     until(lambda: node.GetPersona(customer_id="jo").persona.merged_customer_ids)
-    load("jo-old", {"profile_id": "mia"})
+    load(node, "jo-old", {"profile_id": "mia"})
     assert [each.profile_id for each in node.GetPersona(customer_id="jo-old").persona.profiles] == ["mia"]
+
+
+def an_interrupted_merge_is_imported_and_can_be_finished_or_erased(node):
+    def persona(customer):
+        found = node.GetPersona(customer_id=customer).persona
+        return sorted([link.visitor_id for link in found.links] + list(found.merged_customer_ids))
+
+    def visitor_events(visitor):
+        try:
+            return sum(len(part.events) for part in node.ExportCustomer(visitor_id=visitor))
+        except grpc.RpcError as error:
+            assert error.code() == grpc.StatusCode.NOT_FOUND, error
+            return 0
+
+    def interrupted(name):
+        view("OLD", node, visitor_id=f"{name}-phone")
+        load(node, name, {"merged_customer_id": f"{name}-old"})
+        until(lambda: persona(name))
+        load(node, f"{name}-old", {"visitor_id": f"{name}-phone"}, {"merged_customer_id": f"{name}-older"})
+        until(lambda: persona(f"{name}-old") == [f"{name}-older", f"{name}-phone"])
+
+    interrupted("kay")
+    node.MergeCustomers(customer_id="kay", merged_customer_id="kay-old")
+    assert (persona("kay"), persona("kay-old")) == (["kay-old", "kay-older", "kay-phone"], [])
+    interrupted("lou")
+    before = visitor_events("lou-phone")
+    node.EraseCustomer(customer_id="lou")
+    until(lambda: "lou" not in souk_text(node, "export", "customers", "-"))
+    until(lambda: (before, visitor_events("lou-phone")) == (1, 0))
 
 
 def a_copy_equals_the_original(copy, suffix):
@@ -172,3 +203,4 @@ run(erasures_remove_the_same_and_outlast_a_repeated_import)
 run(bad_personas_are_rejected)
 run(rows_without_a_profile_count_by_their_outcome)
 run(a_merge_may_be_imported_before_its_account, COPIES[1])
+run(an_interrupted_merge_is_imported_and_can_be_finished_or_erased, COPIES[1])
