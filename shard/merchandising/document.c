@@ -92,6 +92,7 @@ enum status merchandising_compile(const struct merchandising_source *source,
 {
     struct merchandising *document = memory_zalloc(sizeof *document);
     document->version = source->version;
+    document->effective_ms = source->effective_ms;
     document->built_in = source->built_in;
     document->labels = source->labels;
     document->demand = source->demand;

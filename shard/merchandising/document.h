@@ -18,6 +18,7 @@ enum {
 
 struct merchandising {
     uint64_t version;
+    int64_t effective_ms; /* when this node began to use it */
     const struct Souk__V1__MerchandisingSpec *spec;
 
     /* The sections; each belongs to the file that compiles it. */
@@ -61,6 +62,7 @@ struct merchandising {
 
 struct merchandising_source {
     uint64_t version;
+    int64_t effective_ms;
     struct slice spec;                      /* an encoded souk.v1.MerchandisingSpec */
     struct slice zone_file;                 /* of the spec's time zone, if it names one */
     const struct placement_table *built_in; /* must outlive the document */

@@ -25,25 +25,6 @@ static struct promotion_set sales_open(const struct merchandising *document,
     return open;
 }
 
-/* The earliest start of a public promotion that has come and gone since the last pass, or else `now_ms`. */
-static int64_t earliest_missed(const struct sale_watch *watch,
-                               const struct merchandising *document, int64_t now_ms)
-{
-    const bool in_effect =
-        watch->last.at_ms != 0 && watch->last.version == document->version;
-    int64_t at_ms = now_ms;
-    for (uint32_t i = 0; in_effect && i < promotion_count(document); i++) {
-        const struct schedule *schedule =
-            &document->promotions->all[i].targeting.schedule;
-        if (!promotion_set_has(&document->promotions->restricted, i) &&
-            schedule->start_ms > watch->last.at_ms && schedule->start_ms < at_ms &&
-            schedule->end_ms <= now_ms) {
-            at_ms = schedule->start_ms;
-        }
-    }
-    return at_ms;
-}
-
 static uint64_t name_hash(const struct merchandising *document, uint32_t promotion)
 {
     return hash64(slice_from_string(document->promotions->all[promotion].name), 0);
@@ -56,6 +37,28 @@ static bool was_seen(const struct sale_watch *watch, uint64_t name)
         at++;
     }
     return at < watch->seen_count;
+}
+
+/* The first moment of the earliest public promotion that has come and gone unsampled, or else `now_ms`. */
+static int64_t earliest_missed(const struct sale_watch *watch,
+                               const struct merchandising *document, int64_t now_ms)
+{
+    const bool is_new = watch->last.version != document->version;
+    int64_t at_ms = now_ms;
+    for (uint32_t i = 0; watch->last.at_ms != 0 && i < promotion_count(document); i++) {
+        const struct schedule *schedule =
+            &document->promotions->all[i].targeting.schedule;
+        const int64_t from_ms = schedule->start_ms > document->effective_ms
+                                    ? schedule->start_ms
+                                    : document->effective_ms;
+        if (!promotion_set_has(&document->promotions->restricted, i) && from_ms < at_ms &&
+            from_ms < schedule->end_ms && schedule->end_ms <= now_ms &&
+            (schedule->start_ms > watch->last.at_ms ||
+             (is_new && !was_seen(watch, name_hash(document, i))))) {
+            at_ms = from_ms;
+        }
+    }
+    return at_ms;
 }
 
 bool sale_watch_due(const struct sale_watch *watch, const struct merchandising *document,

@@ -6,6 +6,7 @@
 
 #include "server/runtime/document_watch.h"
 #include "server/service/merchandising/label_loader.h"
+#include "server/service/service_state.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
@@ -35,6 +36,7 @@ static enum status holder_compile(const struct merchandising_holder *holder,
     ASSERT(status == STATUS_OK); /* as when it was applied or loaded */
     const struct merchandising_source source = {
         .version = stored.version,
+        .effective_ms = service_now().wall_ms,
         .spec = stored.spec,
         .zone_file = stored.zone_file,
         .trigger_since_ms = stored.trigger_since_ms,

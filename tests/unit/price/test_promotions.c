@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "shard/merchandising/promotions.h"
+#include "shard/merchandising/sale_watch.h"
 #include "tests/lib/test.h"
 #include "tests/unit/merchandising/document_json.h"
 
@@ -154,4 +155,30 @@ TEST(promotions, a_bad_entry_is_refused_with_its_field)
         EXPECT(compiled(entry, &problem) == NULL);
         EXPECT_STRING(problem.field, field);
     }
+}
+
+/* The time that is sampled at 12:10, for a sale from 12:00 to 12:01 in a document that no pass has seen. */
+static int64_t first_sampled_ms(int64_t effective_ms)
+{
+    struct problem problem;
+    const struct merchandising *document =
+        compiled("{'name': 'a', 'percent': '40', 'schedule': {'start_time': "
+                 "'2026-12-25T12:00:00Z', 'end_time': '2026-12-25T12:01:00Z'}}",
+                 &problem);
+    EXPECT(document != NULL);
+    const struct merchandising next = {.version = 2,
+                                       .effective_ms = effective_ms,
+                                       .spec = document->spec,
+                                       .promotions = document->promotions};
+    const struct sale_watch watch = {.last = {.version = 1, .at_ms = NOON_MS - DAY_MS}};
+    int64_t at_ms = sale_watch_plan(&watch, &next, NOON_MS + 600000).at_ms;
+    merchandising_unpin(document);
+    return at_ms;
+}
+
+TEST(sale_watch, a_sale_that_ends_before_the_first_pass_of_its_document_is_sampled)
+{
+    EXPECT_EQ(first_sampled_ms(NOON_MS - 2000), NOON_MS);
+    EXPECT_EQ(first_sampled_ms(NOON_MS + 30000), NOON_MS + 30000);
+    EXPECT_EQ(first_sampled_ms(NOON_MS + 60000), NOON_MS + 600000); /* it never applied */
 }
