@@ -66,8 +66,9 @@ struct governor {
     _Atomic bool stopped;
     _Atomic bool busy;
     _Atomic unsigned alarm_percent; /* the use at which more kinds of write are refused */
-    uint64_t round_us;              /* when the last round began */
-    _Atomic unsigned pending;       /* calls of this phase */
+    bool in_burst; /* requests have passed their memory limit; only the watch uses it */
+    uint64_t round_us;        /* when the last round began */
+    _Atomic unsigned pending; /* calls of this phase */
     struct runtime_task start;
     struct runtime_timer timer;
     struct runtime_timer watch;
@@ -451,6 +452,18 @@ static void governor_begin_round(struct governor *governor, struct moment now)
                  governor_limits_read);
 }
 
+/* The allocator keeps what a burst of requests has freed, which would count against the next request. */
+static void governor_release_after_burst(struct governor *governor)
+{
+    if (working_memory_level() != WORKING_MEMORY_AMPLE) {
+        governor->in_burst = true;
+    } else if (governor->in_burst &&
+               working_memory_used() < governor->options.budget_bytes / 100) {
+        governor->in_burst = false;
+        (void)malloc_trim(0);
+    }
+}
+
 /* Sets the next measurement, if it is due before the next tick. */
 static void governor_watch(struct runtime_timer *timer, struct moment now)
 {
@@ -459,6 +472,7 @@ static void governor_watch(struct runtime_timer *timer, struct moment now)
     if (atomic_load(&governor->stopped)) {
         return;
     }
+    governor_release_after_burst(governor);
     unsigned percent = memory_use_read(budget_bytes);
     uint64_t interval_us = memory_watch_interval_us(budget_bytes, percent);
     governor_limit_requests(budget_bytes, percent);
