@@ -162,6 +162,26 @@ static void verdicts_sort(struct stage_verdicts *self, const struct recommend_pl
     }
 }
 
+/* Puts an alternate behind the sibling that a rule excluded, so that the response still names the rule. */
+static enum status verdicts_keep_excluded(struct stage_verdicts *self,
+                                          const struct stage_env *env)
+{
+    for (uint32_t i = self->count; i-- > 0;) {
+        struct checked_item sibling;
+        if (self->items[i].read->candidate.replaces == 0) {
+            continue;
+        }
+        TRY(verdicts_check(self, env, self->stock->current.reference_count + i,
+                           &sibling));
+        if (sibling.verdict.excluded) {
+            memmove(&self->items[i + 1], &self->items[i],
+                    (self->count++ - i) * sizeof sibling);
+            self->items[i] = sibling;
+        }
+    }
+    return STATUS_OK;
+}
+
 /* The first eligible alternate takes the place of its dropped sibling. */
 static enum status verdicts_check_all(struct stage_verdicts *self,
                                       const struct stage_env *env)
@@ -181,7 +201,7 @@ static enum status verdicts_check_all(struct stage_verdicts *self,
             }
         }
     }
-    return STATUS_OK;
+    return verdicts_keep_excluded(self, env);
 }
 
 static enum status verdicts_start(void *stage, struct stage_env *env)

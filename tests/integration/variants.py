@@ -149,6 +149,8 @@ def rules_choose_among_the_variants():
         for shop in SHOPS:
             found = [sku for sku, _ in shown(shop, placement="trending", customer_id="anna", count=3)]
             assert found[0] == expected and len({sku.split("-")[0] for sku in found}) == 3, (rule, found)
+            acted = shop.Recommend(placement="trending", customer_id="anna", count=3).rules
+            assert [each.rule for each in acted] == ["only"], (rule, acted)
     write("ApplyMerchandising", spec={})
 
 
