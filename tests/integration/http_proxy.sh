@@ -23,7 +23,7 @@ daemon off; master_process off; pid nginx.pid; events {}
 http {
   access_log off;
   $(printf '%s_temp_path temp;' client_body proxy fastcgi uwsgi scgi)
-  $(sed "s|127.0.0.1:7480|$loopback:$(port 1 http)|; s|443|$loopback:7443|; s|/etc/nginx|$folder|" "$top/deploy/nginx.conf")
+  $(sed "s|127.0.0.1:7480|$loopback:$(port 1 http)|; s|listen 443|listen $loopback:7443|; s|/etc/nginx|$folder|" "$top/deploy/nginx.conf")
 }
 END
 nginx -p "$folder" -c nginx.conf -e stderr 2> "$folder/nginx.log" &
