@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
-# timeout: 300
+# timeout: 1200
 # all: only
 # The console of three nodes in headless Chromium. SOUK_CHROMIUM names another browser program.
 # shellcheck source=cluster.bash

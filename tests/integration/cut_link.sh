@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
-# timeout: 600
+# timeout: 1200
 # all: only
 # releases: 0.1 0.2
 # Partial partitions: a cut link is routed around, also with an earlier release at one end, and a

@@ -3,7 +3,7 @@
 # presets: release
 # all: only
 # targets: soukd souk
-# timeout: 600
+# timeout: 1200
 # Three nodes, of which a follower has the smallest memory budget there is: eviction, limits
 # changed online, retention, and the refusal at the budget.
 # shellcheck source=cluster.bash

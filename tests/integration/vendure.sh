@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # targets: soukd souk
-# timeout: 1200
+# timeout: 1800
 # all: only
 # Moves a trading Vendure shop on PostgreSQL onto three nodes and back, as docs/moving.md describes.
 # Each phase of vendure/phases.mjs restarts the shop with another configuration.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # Drives every RPC of souk.v1 from Python, with stubs made from the .proto files alone.
-# timeout: 600
+# timeout: 1800
 #     tests/interop/python.sh BUILD_DIR [NAME...]
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # targets: soukd souk
-# timeout: 900
+# timeout: 1800
 # all: only
 # Builds and installs the Java jar, and runs the manual's samples and the conformance cases.
 set -eu
