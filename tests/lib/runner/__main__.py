@@ -2,6 +2,7 @@
 """tests/run: see the parser below for what it takes."""
 import argparse
 import dataclasses
+import functools
 import fcntl
 import math
 import os
@@ -115,13 +116,17 @@ def is_named(job, names):
                for name in names)
 
 
+known_groups = functools.cache(groups.all_groups)
+unit_tests_of = functools.cache(jobs.list_unit_tests)
+
+
 def test_names(job, names):
     """The names that may mean single tests of this job."""
     if job.kind != "unit":
         return []
     # A group's own name must not pick single tests of the other groups.
     return [name.rpartition("/")[2].replace(",", "::") for name in names
-            if name not in groups.all_groups() and name.partition("/")[0] in (name, job.group)]
+            if name not in known_groups() and name.partition("/")[0] in (name, job.group)]
 
 
 def selected(options, group_names):
@@ -158,7 +163,7 @@ def narrowed(found, names):
         if not names or is_named(job, names):
             kept.append(job)
         elif job.kind == "unit" and os.path.exists(job.command[0]):
-            only = [test for test in jobs.list_unit_tests(job.command[0])
+            only = [test for test in unit_tests_of(job.command[0])
                     if any(name in test for name in test_names(job, names))]
             kept += [dataclasses.replace(job, only=only)] if only else []
     return kept
