@@ -4,6 +4,8 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "shard/recommend/product_map.h"
+
 #define RELATED_SHARE                                                                    \
     0.1 /* of a purchase or an interest, for a related SKU of weight 1 */
 #define PRIOR_DAYS      2.0
@@ -22,10 +24,20 @@ static int related_compare(const void *left, const void *right)
     return (a->sku_hash > b->sku_hash) - (a->sku_hash < b->sku_hash);
 }
 
+static uint64_t product_of(const struct affinity_target *target, uint64_t sku_hash)
+{
+    return target->products != NULL ? product_map_key(target->products, sku_hash)
+                                    : sku_hash;
+}
+
 void affinity_prepare(struct affinity_target *target)
 {
     struct affinity_related *all = target->related;
     uint32_t kept = 0;
+    target->product = product_of(target, target->sku_hash);
+    for (uint32_t i = 0; i < target->related_count; i++) {
+        all[i].sku_hash = product_of(target, all[i].sku_hash);
+    }
     qsort(all, target->related_count, sizeof *all, related_compare);
     for (uint32_t i = 0; i < target->related_count; i++) {
         if (kept > 0 && all[kept - 1].sku_hash == all[i].sku_hash) {
@@ -48,13 +60,18 @@ struct sign {
 static void parts_add(struct parts *parts, const struct affinity_target *target,
                       struct slice sku_id, struct sign sign)
 {
-    const struct affinity_related key = {.sku_hash = hash64(sku_id, target->hash_seed)};
-    if (key.sku_hash == target->sku_hash) {
+    const uint64_t sku_hash = hash64(sku_id, target->hash_seed);
+    const struct affinity_related key = {product_of(target, sku_hash), 1};
+    const bool sibling = key.sku_hash == target->product;
+    /* A page opens with any variant, but a cart or a purchase has the shopper's own. */
+    if (sku_hash == target->sku_hash || (sibling && sign.own == AFFINITY_VIEWED)) {
         parts->sums[sign.own] += sign.own_value;
         return;
     }
-    const struct affinity_related *found = bsearch(
-        &key, target->related, target->related_count, sizeof key, related_compare);
+    const struct affinity_related *found =
+        sibling ? &key
+                : bsearch(&key, target->related, target->related_count, sizeof key,
+                          related_compare);
     double value = found != NULL ? RELATED_SHARE * found->weight * sign.related_value : 0;
     parts->sums[sign.related] += value;
     if (value > parts->most[sign.related]) {

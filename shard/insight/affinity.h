@@ -30,13 +30,17 @@ enum affinity_reason {
 };
 
 struct affinity_related {
-    uint64_t sku_hash;
-    double weight; /* 0 to 1 */
+    uint64_t sku_hash; /* affinity_prepare makes it the key of its product */
+    double weight;     /* 0 to 1 */
 };
+
+struct product_map;
 
 struct affinity_target {
     uint64_t hash_seed;
     uint64_t sku_hash;
+    const struct product_map *products; /* NULL: every SKU is a product of its own */
+    uint64_t product;                   /* the key of the SKU; set by affinity_prepare */
     struct affinity_related *related;
     uint32_t related_count;
 };

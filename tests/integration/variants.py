@@ -183,6 +183,21 @@ def a_return_undoes_only_its_own_size():
             assert (shown(node, placement="also-bought", seeds=["wrap"], count=1) == [("socks-2", 1)]) == kept
 
 
+def likely_buyers_follow_the_product():
+    put_sizes("skis")
+    put("wax")
+    for number in range(4):
+        record(f"skier-{number}", f"skis-{SIZES[1 + number]}", "wax")
+    record("waxer", "wax")
+    record("dreamer", "skis", kind="VIEW")
+    for customer in "waxer", "dreamer":
+        write("UpsertCustomer", customer={"customer_id": customer, "consent": {"marketing_granted": True}})
+    settle()
+    for shop in SHOPS:
+        found = shop.FindLikelyBuyers(sku_id="skis-XS").buyers
+        assert [(each.customer_id, each.related_sku_id) for each in found] == [("dreamer", ""), ("waxer", "wax")], found
+
+
 def erasure_and_consent_act_at_once():
     """The histories are long enough for a cached neighbour list."""
     put_sizes("coat")
@@ -216,7 +231,7 @@ if os.environ["SOUK_STEP"] == "fill":
     settle()
     for case in (*READS, rules_choose_among_the_variants, a_view_may_name_a_product_unless_a_sku_has_that_id,
                  evidence_follows_a_sku_to_another_product, a_return_undoes_only_its_own_size,
-                 erasure_and_consent_act_at_once):
+                 erasure_and_consent_act_at_once, likely_buyers_follow_the_product):
         run(case)
 else:
     settle()

@@ -8,6 +8,7 @@
 #include "server/service/recommend/recommend_reply.h"
 #include "shard/merchandising/segment.h"
 #include "shard/recommend/blend.h"
+#include "shard/recommend/product_map.h"
 
 enum {
     CALLS_MAX = 4,
@@ -84,6 +85,9 @@ static void relation_finish(struct recommend_run *run)
     } else if (call->problem.status != STATUS_OK) {
         buyers_fail(call, &call->problem);
     } else {
+        target->products = product_map_has_variants(run->flow.tables.products)
+                               ? run->flow.tables.products
+                               : NULL;
         affinity_prepare(target);
         likely_buyers_read_variants(call);
     }
@@ -115,7 +119,7 @@ static enum status relation_intake(struct buyers_call *call, unsigned index,
     relation->request.seeds = &relation->seed;
     relation->request.n_seeds = 1;
     relation->request.count = RELATED_COUNT;
-    relation->request.separate_variants = true;
+
     TRY(recommend_intake(&relation->run, &relation->request, &call->problem));
     uint64_t now_us = service_now().monotonic_us;
     uint64_t left_us =
