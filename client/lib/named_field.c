@@ -33,17 +33,20 @@ static const char *named_field_set(struct arena *arena, ProtobufCMessage *messag
     const char *equals = entry != NULL ? strchr(entry, '=') : NULL;
     ProtobufCMessage *parsed;
     struct problem problem;
-    if (equals == NULL) {
+    if (equals == NULL || strncmp(entry, "attributes.", strlen("attributes.")) == 0) {
         return entry;
     }
     size_t size = strlen(entry) + sizeof "{\"\"}";
     char *name = arena_copy(arena, entry, (size_t)(equals - entry) + 1);
     char *text = arena_alloc(arena, size);
     name[equals - entry] = '\0';
+    /* A path such as "list_prices.entries" sets the field before the dot. */
+    const char *path = arena_string(arena, name);
+    name[strcspn(name, ".")] = '\0';
     snprintf(text, size, "{\"%s\":%s}", name, equals + 1);
     enum status status = message_json_read(message->descriptor, slice_from_string(text),
                                            arena, &parsed, &problem);
-    return status == STATUS_OK && named_field_copy(message, parsed, name) ? name : entry;
+    return status == STATUS_OK && named_field_copy(message, parsed, name) ? path : entry;
 }
 
 struct Google__Protobuf__FieldMask *named_fields_set(struct arena *arena,

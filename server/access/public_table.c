@@ -206,7 +206,7 @@ static const struct public_field recommend_request[] = {
 static const struct public_field recommend_response[] = {
     {"items", FIELDS(
         {"sku_id"}, {"rank"}, {"name"}, {"price", money}, {"prior_price", money}, {"partial_match"}, {"product_id"},
-        {"attributes", named_value}, {"options", named_value},
+        {"attributes", named_value}, {"options", named_value}, {"attribute_lists", FIELDS({"name"}, {"values"})},
         {"reasons", FIELDS({"kind"}, {"fallback"}), .keep = keep_reason},
         {"stock", FIELDS({"in_stock", .derive = derive_in_stock})},
         {"offer", FIELDS({"list_price", money}, {"offered_price", money}, {"personalized"}, {"description"})})},

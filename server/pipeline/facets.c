@@ -89,10 +89,16 @@ struct facet_union {
 
 /* The path down to the category below the filter's; empty if there is none. */
 static struct slice facet_next_level(const struct facet_sums *sums,
-                                     const struct slice *names, uint32_t count)
+                                     const struct slice *names, uint32_t count,
+                                     bool prefix)
 {
     const uint32_t depth = listing_category_depth(sums->filter, names, count);
     struct buffer path = {0};
+    /* Of a SKU's several categories, those beside the filter's are no part of this page. */
+    if (prefix &&
+        (count != depth + 1 || (depth == 0 && listing_selects_category(sums->filter)))) {
+        return (struct slice){0};
+    }
     for (uint32_t i = 0; depth < count && i <= depth; i++) {
         buffer_append_slice(&path, slice_from_string(i > 0 ? " > " : ""));
         buffer_append_slice(&path, names[i]);
@@ -107,13 +113,16 @@ static enum status facet_union_add(struct facet_union *all, const struct facet_s
 {
     struct slice texts[INVENTORY_CATEGORY_DEPTH_MAX];
     uint32_t count = 0;
-    for (size_t at = 0; count < INVENTORY_CATEGORY_DEPTH_MAX && at < packed.size &&
-                        at + packed.data[at] + 2 <= packed.size;
+    size_t at = 0;
+    for (; count < INVENTORY_CATEGORY_DEPTH_MAX && at < packed.size &&
+           at + packed.data[at] + 2 <= packed.size;
          at += packed.data[at] + 2U) {
         texts[count++] = slice_of(packed.data + at + 1, packed.data[at] + 1U);
     }
     if (all->next_level && count > 0) {
-        texts[0] = facet_next_level(sums, texts, count);
+        texts[0] = facet_next_level(sums, texts, count,
+                                    at + 1 == packed.size &&
+                                        packed.data[at] == LISTING_PREFIX_MARK);
         count = texts[0].size > 0;
     }
     for (uint32_t i = 0; i < count; i++) {

@@ -16,6 +16,7 @@
  *     TEXTS          slices of UTF-8, none empty       the limit of each in bytes
  *     ATTRIBUTES     struct inventory_attribute        0
  *     AXES           struct inventory_axis             0
+ *     PATHS, LISTS   likewise, as in sku_lists.h       0
  *
  * server/service/convert converts BYTES and VALUE by hand, and MONEY in requests. Requests are
  * checked in the order of the rows. Rows on disk, fingerprints and peer frames have released orders
@@ -71,6 +72,13 @@ struct inventory_money {
     int32_t nanos;
 };
 
+/* A list of texts: an option of a product, an attribute with several values or, unnamed, a category path. */
+struct inventory_axis {
+    struct slice name;
+    const struct slice *values;
+    uint32_t value_count;
+};
+
 struct inventory_sku {
     struct slice sku_id;
     struct slice product_id;
@@ -100,6 +108,11 @@ struct inventory_sku {
     int64_t release_ms;       /* level 3; 0: none */
     struct slice list_prices; /* level 3, as is the next; price_book.h */
     struct slice price_history;
+    /* Level 5; sku_lists.h. */
+    const struct inventory_axis *additional_categories;
+    const struct inventory_axis *attribute_lists;
+    uint32_t additional_category_count;
+    uint32_t attribute_list_count;
     /* Not stored. Whether price_scope_apply has chosen `price`, and from where. */
     bool repriced;
     struct slice price_list;
@@ -144,6 +157,12 @@ enum {
     SKU_FIELD_RELEASE = 1u << 25,       /* likewise */
     SKU_FIELD_PRICES = 1u << 26,        /* likewise */
     SKU_FIELD_PRICE_ENTRIES = 1u << 27, /* likewise; the other list prices stay */
+    /* Level 5, and not among ALL. */
+    SKU_FIELD_ADDITIONAL_CATEGORIES = 1u << 16,
+    SKU_FIELD_LISTS = 1u << 17,
+    SKU_FIELD_LIST_ENTRIES = 1u << 18, /* with LISTS; the other lists stay */
+    SKU_FIELD_SALE =
+        1u << 19, /* with PRICE_ENTRIES; the other prices of PRICE_LIST_SALE go */
     SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
 };
 
@@ -173,15 +192,12 @@ enum {
     ONE(VALUE, SKU_FIELD_RELEASE, 3, release_ms, release_time, release_ms) \
     ONE(BYTES, SKU_FIELD_PRICES, 3, list_prices, list_prices, list_prices) \
     ONE(VALUE, SKU_FIELD_LOTS, 3, lots, lot_tracking, lots) \
-    ONE(NUMBER, SKU_FIELD_SHELF_LIFE, 4, min_shelf_life_days, min_shelf_life_days, 0)
+    ONE(NUMBER, SKU_FIELD_SHELF_LIFE, 4, min_shelf_life_days, min_shelf_life_days, 0) \
+    MANY(PATHS, SKU_FIELD_ADDITIONAL_CATEGORIES, 5, additional_categories, additional_categories, 0, \
+         additional_category_count, INVENTORY_LISTS_MAX) \
+    MANY(LISTS, SKU_FIELD_LISTS, 5, attribute_lists, attribute_lists, 0, \
+         attribute_list_count, INVENTORY_LISTS_MAX)
 /* clang-format on */
-
-/* One way in which the SKUs of a product differ: "size", with the values there are. */
-struct inventory_axis {
-    struct slice name;
-    const struct slice *values;
-    uint32_t value_count;
-};
 
 /* What SKUs are variants of; they name it by its id, and it does not know them. */
 struct inventory_product {

@@ -6,6 +6,7 @@
 #include "shard/base/wire.h"
 #include "shard/inventory/command.h"
 
+void axis_wire(struct wire *wire, struct inventory_axis *axis);
 void money_frame_wire(struct wire *wire, struct inventory_money *money);
 void sku_frame_wire(struct wire *wire, struct inventory_sku *sku);
 void product_frame_wire(struct wire *wire, struct inventory_product *product);

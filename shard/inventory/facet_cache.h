@@ -13,7 +13,8 @@ enum {
     /* Ids of values. */
     FACET_UNKNOWN = 0,
     FACET_ABSENT = 1,
-    FACET_FIRST_VALUE = 2,
+    FACET_LIST = 2, /* the SKU has several values */
+    FACET_FIRST_VALUE = 3,
 };
 
 struct facet_column {
@@ -21,6 +22,11 @@ struct facet_column {
     uint64_t used;  /* when, by the cache's clock */
     uint16_t *ids;  /* by SKU number */
     size_t id_count;
+    uint32_t
+        *list_starts; /* by the number of a SKU with FACET_LIST: an index into `lists` */
+    size_t list_start_count;
+    struct buffer
+        lists; /* of uint16_t: runs of distinct ids, each ended by FACET_UNKNOWN */
     struct hash_index terms; /* of the values, to their id less FACET_FIRST_VALUE */
     struct slice *texts;     /* likewise; packed as in struct listing_facet */
     size_t text_capacity;
@@ -37,7 +43,9 @@ void facet_cache_close(struct facet_cache *cache);
 /* The field's column, with room for the numbers below `number_end`. It may replace the one used longest ago. */
 struct facet_column *facet_cache_column(struct facet_cache *cache, uint64_t field,
                                         uint32_t number_end);
-/* Returns the id of a value. A full column forgets everything first. */
+/* Call it before adding one SKU's values. Returns false if the column was full, and has forgotten everything. */
+bool facet_column_make_room(struct facet_column *column);
+/* Returns the id of a value. */
 uint16_t facet_column_add(struct facet_column *column, uint64_t term, struct slice texts);
 void facet_cache_forget(struct facet_cache *cache, uint32_t number);
 uint64_t facet_cache_bytes(const struct facet_cache *cache);

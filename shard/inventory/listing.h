@@ -226,6 +226,11 @@ struct listing_value {
     uint32_t text_bytes;
 };
 
+/* Level 5. Ends the texts of a value that is a prefix of a path. A SKU with several paths has each prefix once. */
+enum {
+    LISTING_PREFIX_MARK = 0,
+};
+
 /* Each value has the next run of the products and of the texts. */
 struct listing_facet {
     const struct listing_value *values;
@@ -272,5 +277,8 @@ MUST_USE enum status inventory_list(const struct inventory *inventory,
                                     const struct listing_query *query,
                                     struct slicing *slicing, struct arena *arena,
                                     struct listing_page *out);
+
+/* Whether the filter asks for a category. */
+bool listing_selects_category(const struct filter *filter);
 
 #endif

@@ -82,6 +82,8 @@ static const struct {
      "order_id"},
     {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_QUOTE,
      "quote_token: the order has too many prices; put the units in a new order"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_ATTRIBUTE_LISTS,
+     "the SKU would have more than 64 attribute lists or 512 values; remove some first"},
     {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LIST_PRICES,
      "sku.list_prices: a SKU has at most 256; remove some that have ended"},
     {STATUS_SKU_IN_USE, INVENTORY_FIELD_KIT,

@@ -61,6 +61,16 @@ struct price_entry *price_entries_decode(struct slice entries, size_t extra,
 /* Whether the bytes are sorted, distinct entries of a write or, with `sampled`, of a sample. */
 bool price_entries_valid(struct slice entries, bool sampled);
 
+static inline bool price_list_is_sale(struct slice name)
+{
+    return slice_equal(name, slice_of(PRICE_LIST_SALE, sizeof PRICE_LIST_SALE - 1));
+}
+
+static inline bool price_entry_is_sale(const struct price_entry *entry)
+{
+    return entry->kind == PRICE_KIND_LIST && price_list_is_sale(entry->name);
+}
+
 static inline bool price_entry_in_effect(const struct price_entry *entry, int64_t at_ms)
 {
     return entry->start_ms <= at_ms && (entry->end_ms == 0 || at_ms < entry->end_ms);
@@ -116,10 +126,16 @@ MUST_USE enum status price_scope_unpack(struct slice bytes, struct arena *arena,
 
 /* --- price_write.c: in apply, whose arena has no limit ---------------------------------------- */
 
-/* Gives `sku` the written prices, in place of all that it has or, with `merges`, of the same ones.
- * False: it would have too many. */
-bool price_book_write(struct inventory_sku *sku, struct slice written, bool merges,
-                      int64_t now_ms, struct arena *arena);
+/* Which stored prices a write replaces. */
+enum price_write {
+    PRICE_WRITE_ALL,
+    PRICE_WRITE_ENTRIES, /* those that it identifies */
+    PRICE_WRITE_SALE,    /* those, and all of PRICE_LIST_SALE */
+};
+
+/* Gives `sku` the written prices. False: it would have too many. */
+bool price_book_write(struct inventory_sku *sku, struct slice written,
+                      enum price_write replaces, int64_t now_ms, struct arena *arena);
 /* Adds the prices that `before` has and `sku` no longer has to the history of `sku`. */
 void price_book_remember(struct inventory_sku *sku, const struct inventory_sku *before,
                          int64_t now_ms, struct arena *arena);

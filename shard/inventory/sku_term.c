@@ -3,12 +3,14 @@
 
 #include "shard/base/hash.h"
 #include "shard/inventory/price_book.h"
+#include "shard/inventory/sku_lists.h"
 
 /* Keep values of different kinds apart. */
 enum {
     TERM_SALT_TEXT = 1,
     TERM_SALT_NUMBER = 2,
     TERM_SALT_FLAG = 3,
+    TERM_SALT_LIST = 4,
 };
 
 enum {
@@ -102,6 +104,35 @@ static uint64_t term_path(uint64_t present, const struct inventory_sku *sku)
     return sku->category_count > 0 ? term : 0;
 }
 
+uint64_t sku_term_has_list(uint64_t present)
+{
+    return term_nonzero(hash_mix(present + TERM_SALT_LIST));
+}
+
+static uint64_t term_list(uint64_t term, struct inventory_axis list)
+{
+    term = sku_term_has_list(term);
+    for (uint32_t i = 0; i < list.value_count; i++) {
+        term = sku_term_text(term, list.values[i]);
+    }
+    return term;
+}
+
+uint64_t sku_term_of_list(uint64_t present, const struct inventory_sku *sku,
+                          enum sku_term_field field, struct slice name)
+{
+    if (field == SKU_TERM_CATEGORY_PATH && sku->additional_category_count > 0) {
+        uint64_t term = present;
+        for (uint32_t i = 0; i <= sku->additional_category_count; i++) {
+            term = term_list(term, sku_category(sku, i));
+        }
+        return term;
+    }
+    const struct inventory_axis *list =
+        field == SKU_TERM_ATTRIBUTE ? sku_list_find(sku, name) : NULL;
+    return list != NULL ? term_list(present, *list) : 0;
+}
+
 uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
                      enum sku_term_field field, struct slice name)
 {
@@ -126,8 +157,11 @@ uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
                    : 0;
     case SKU_TERM_CURRENCY:
         return term_optional(present, slice_from_string(sku->price.currency));
-    case SKU_TERM_ATTRIBUTE:
-        return term_named(present, sku->attributes, sku->attribute_count, name);
+    case SKU_TERM_ATTRIBUTE: {
+        const uint64_t term =
+            term_named(present, sku->attributes, sku->attribute_count, name);
+        return term != 0 ? term : sku_term_of_list(present, sku, field, name);
+    }
     case SKU_TERM_OPTION:
         return term_named(present, sku->options, sku->option_count, name);
     case SKU_TERM_CATEGORY:
@@ -167,6 +201,43 @@ static void list_price_terms(uint64_t seed, const struct inventory_sku *sku,
     }
 }
 
+static void category_terms(uint64_t seed, const struct inventory_sku *sku,
+                           sku_term_visit *visit, void *context)
+{
+    const struct slice none = {0};
+    const uint64_t category = sku_term_present(seed, SKU_TERM_CATEGORY, none);
+    for (uint32_t n = 0; n <= sku->additional_category_count; n++) {
+        const struct inventory_axis path = sku_category(sku, n);
+        uint64_t beginning = category;
+        for (uint32_t i = 0; i < path.value_count; i++) {
+            beginning = sku_term_text(beginning, path.values[i]);
+            visit(context, i == 0 ? category : beginning);
+            visit(context, sku_term_text(category, path.values[i]));
+        }
+    }
+    if (sku->additional_category_count > 0) {
+        const uint64_t present = sku_term_present(seed, SKU_TERM_CATEGORY_PATH, none);
+        visit(context, present);
+        visit(context, sku_term_has_list(present));
+        visit(context, sku_term_of_list(present, sku, SKU_TERM_CATEGORY_PATH, none));
+    }
+}
+
+static void attribute_list_terms(uint64_t seed, const struct inventory_sku *sku,
+                                 sku_term_visit *visit, void *context)
+{
+    for (uint32_t n = 0; n < sku->attribute_list_count; n++) {
+        const struct inventory_axis list = sku->attribute_lists[n];
+        const uint64_t present = sku_term_present(seed, SKU_TERM_ATTRIBUTE, list.name);
+        visit(context, present);
+        visit(context, sku_term_has_list(present));
+        visit(context, term_list(present, list));
+        for (uint32_t i = 0; i < list.value_count; i++) {
+            visit(context, sku_term_text(present, list.values[i]));
+        }
+    }
+}
+
 void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_visit *visit,
                     void *context)
 {
@@ -174,7 +245,7 @@ void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_vis
         SKU_TERM_PRODUCT, SKU_TERM_NAME,       SKU_TERM_BRAND,   SKU_TERM_CATEGORY_PATH,
         SKU_TERM_PRICE,   SKU_TERM_PRICE_BAND, SKU_TERM_CURRENCY};
     const struct slice none = {0};
-    uint64_t category = sku_term_present(seed, SKU_TERM_CATEGORY, none);
+
     uint64_t trigram = sku_term_present(seed, SKU_TERM_NAME_TRIGRAM, none);
     for (size_t i = 0; i + SKU_TRIGRAM_BYTES <= sku->name.size; i++) {
         visit(context, sku_term_trigram(trigram, sku->name.data + i));
@@ -187,12 +258,8 @@ void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_vis
         }
     }
     list_price_terms(seed, sku, visit, context);
-    uint64_t beginning = category;
-    for (uint32_t i = 0; i < sku->category_count; i++) {
-        beginning = sku_term_text(beginning, sku->categories[i]);
-        visit(context, i == 0 ? category : beginning);
-        visit(context, sku_term_text(category, sku->categories[i]));
-    }
+    category_terms(seed, sku, visit, context);
+    attribute_list_terms(seed, sku, visit, context);
     for (uint32_t i = 0; i < sku->attribute_count + sku->option_count; i++) {
         bool option = i >= sku->attribute_count;
         const struct inventory_attribute *attribute =

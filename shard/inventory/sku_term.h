@@ -64,6 +64,12 @@ uint32_t sku_price_band(int64_t units, int32_t nanos);
 uint64_t sku_term_of(uint64_t seed, const struct inventory_sku *sku,
                      enum sku_term_field field, struct slice name);
 
+/* The term "the field is a list": an attribute list, or CATEGORY_PATH with additional categories. */
+uint64_t sku_term_has_list(uint64_t present);
+/* The term of the SKUs with exactly this SKU's list; 0 if it has none. */
+uint64_t sku_term_of_list(uint64_t present, const struct inventory_sku *sku,
+                          enum sku_term_field field, struct slice name);
+
 /* Visits the SKU's terms, except those of stock. A term may be visited twice. */
 typedef void sku_term_visit(void *context, uint64_t term);
 void sku_terms_each(uint64_t seed, const struct inventory_sku *sku, sku_term_visit *visit,

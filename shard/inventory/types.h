@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "shard/base/catalog_limits.h"
 #include "shard/base/slice.h"
 #include "shard/base/status.h"
 #include "shard/inventory/catalog_fields.h"
@@ -24,7 +25,6 @@ enum {
     INVENTORY_TEXT_BYTES_MAX = 4096,     /* a name, an attribute's text, an address */
     INVENTORY_REFERENCE_BYTES_MAX = 128, /* of a movement or a hold */
     INVENTORY_ATTRIBUTES_MAX = 1024,
-    INVENTORY_CATEGORY_DEPTH_MAX = 32,
     INVENTORY_OPTIONS_MAX = 32,
     INVENTORY_GTINS_MAX = 64,
     INVENTORY_ALIASES_MAX = 64,

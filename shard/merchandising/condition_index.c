@@ -2,6 +2,7 @@
 #include "shard/merchandising/condition_index.h"
 
 #include "shard/base/hash.h"
+#include "shard/inventory/sku_lists.h"
 
 enum {
     INDEX_TEXTS_MAX = 256, /* of one condition; more than fit in it */
@@ -79,8 +80,17 @@ void condition_index_find(const struct condition_index *index,
     index_look_up(index, FILTER_TEXT_SKU_ID, sku->sku_id, out_entries);
     index_look_up(index, FILTER_TEXT_PRODUCT_ID, sku->product_id, out_entries);
     index_look_up(index, FILTER_TEXT_BRAND, sku->brand, out_entries);
-    for (uint32_t i = 0; i < sku->category_count; i++) {
-        index_look_up(index, FILTER_TEXT_CATEGORY, sku->categories[i], out_entries);
+    for (uint32_t n = 0; n <= sku->additional_category_count; n++) {
+        const struct inventory_axis path = sku_category(sku, n);
+        for (uint32_t i = 0; i < path.value_count; i++) {
+            index_look_up(index, FILTER_TEXT_CATEGORY, path.values[i], out_entries);
+        }
+    }
+    for (uint32_t n = 0; n < sku->attribute_list_count; n++) {
+        for (uint32_t i = 0; i < sku->attribute_lists[n].value_count; i++) {
+            index_look_up(index, FILTER_TEXT_ATTRIBUTE, sku->attribute_lists[n].values[i],
+                          out_entries);
+        }
     }
     for (uint32_t i = 0; i < sku->attribute_count; i++) {
         index_look_up(index, FILTER_TEXT_ATTRIBUTE, sku->attributes[i].text, out_entries);

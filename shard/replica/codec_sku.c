@@ -9,6 +9,9 @@
 CODEC(command_money, CommandMoney, struct inventory_money, MONEY_ROWS)
 CODEC(command_attribute, CommandAttribute, struct inventory_attribute, ATTRIBUTE_ROWS)
 
+CODEC(command_axis, CommandAxis, struct inventory_axis,
+    (BYTES, name) (SLICES, values, values, value_count, INVENTORY_AXIS_VALUES_MAX))
+
 /* The rows for a list of catalog_fields.h. RESOURCE is the command's member that holds its struct. */
 #define LOG_TEXT(member, detail) (BYTES, member, RESOURCE.member)
 #define LOG_ID LOG_TEXT
@@ -21,6 +24,8 @@ CODEC(command_attribute, CommandAttribute, struct inventory_attribute, ATTRIBUTE
     (LIST, member, RESOURCE.member, RESOURCE.count, most, command_attribute)
 #define LOG_AXES(member, detail, count, most) \
     (LIST, member, RESOURCE.member, RESOURCE.count, most, command_axis)
+#define LOG_PATHS LOG_AXES
+#define LOG_LISTS LOG_AXES
 #define LOG_FIELD(kind, bit, level, member, field, ...) LOG_##kind(member, __VA_ARGS__)
 #define LOG_FIELDS(fields) fields(FIELD_SKIP, LOG_FIELD) fields(LOG_FIELD, FIELD_SKIP)
 
@@ -41,9 +46,6 @@ CODEC(alias_reserve, AliasReserve, struct inventory_alias_reserve,
 
 CODEC(alias_settle, AliasSettle, struct inventory_alias_settle,
     (BYTES, identifier) (BYTES, sku_id) (NUMBER, by) (NUMBER, bound))
-
-CODEC(command_axis, CommandAxis, struct inventory_axis,
-    (BYTES, name) (SLICES, values, values, value_count, INVENTORY_AXIS_VALUES_MAX))
 
 #define RESOURCE product
 CODEC(product_upsert, ProductUpsert, struct inventory_product_upsert,

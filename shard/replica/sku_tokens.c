@@ -7,6 +7,7 @@
 
 #include "shard/base/feature_level.h"
 #include "shard/base/memory.h"
+#include "shard/inventory/sku_lists.h"
 #include "shard/replica/sku_products.h"
 
 enum {
@@ -55,10 +56,13 @@ static void sku_attribute_tokens(struct token_list *list,
 /* A category counts with all above it: "Home > Mugs" is another than "Gifts > Mugs". */
 static void sku_category_tokens(struct token_list *list, const struct inventory_sku *sku)
 {
-    uint64_t above = 0;
-    for (uint32_t i = 0; i < sku->category_count; i++) {
-        above = content_token(slice_of(&above, sizeof above), sku->categories[i]);
-        sku_token_add(list, above);
+    for (uint32_t n = 0; n <= sku->additional_category_count; n++) {
+        const struct inventory_axis path = sku_category(sku, n);
+        uint64_t above = 0;
+        for (uint32_t i = 0; i < path.value_count; i++) {
+            above = content_token(slice_of(&above, sizeof above), path.values[i]);
+            sku_token_add(list, above);
+        }
     }
 }
 
@@ -66,13 +70,25 @@ static void sku_attributes(struct token_list *list, const struct inventory_sku *
 {
     list->count = 0;
     sku_category_tokens(list, sku);
-    sku_attribute_tokens(list, sku->attributes, sku->attribute_count);
+    for (uint32_t i = 0; i < sku->attribute_count; i++) {
+        if (sku_list_find(sku, sku->attributes[i].name) == NULL) {
+            sku_attribute_tokens(list, &sku->attributes[i], 1);
+        }
+    }
     sku_attribute_tokens(list, sku->options, sku->option_count);
     if (sku->product_id.size > 0) {
         sku_token_add(list, content_token(slice_from_string("product"), sku->product_id));
     }
     if (sku->brand.size > 0) {
         sku_token_add(list, content_token(slice_from_string("brand"), sku->brand));
+    }
+    /* The index keeps only so many tokens, and a long list must not displace the others. */
+    for (uint32_t n = 0; n < sku->attribute_list_count; n++) {
+        const struct inventory_axis *values = &sku->attribute_lists[n];
+        for (uint32_t i = 0; i < values->value_count && list->count < CONTENT_TOKENS_MAX;
+             i++) {
+            sku_token_add(list, content_token(values->name, values->values[i]));
+        }
     }
 }
 

@@ -35,7 +35,7 @@ static void fuzz_written(struct slice entries, struct arena *arena)
     const struct price_scope scope = {.currency = "EUR", .now_ms = NOW_MS};
     struct inventory_sku before = {0}, after = {0};
     struct price_history history;
-    bool fits = price_book_write(&before, entries, false, NOW_MS - 1, arena);
+    bool fits = price_book_write(&before, entries, PRICE_WRITE_ALL, NOW_MS - 1, arena);
     ASSERT(fits);
     price_book_remember(&after, &before, NOW_MS, arena);
     enum status status = price_history_read(&after, &scope, &(struct price_audience){0},

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/formats/sku_lists.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -57,6 +58,38 @@ bool bind_category(const struct binding_input *input)
     }
     free(copy);
     return binding_set(input, path);
+}
+
+bool bind_categories(const struct binding_input *input)
+{
+    json_t *paths = category_paths_parse(input->text);
+    if (paths == NULL) {
+        cli_usage(input->cli, "--categories takes paths like 'Men/Tops;Sale', not '%s'",
+                  input->text);
+        return false;
+    }
+    return binding_set(input, paths);
+}
+
+bool bind_lists(const struct binding_input *input)
+{
+    json_t *given = list_split(input->text, ';');
+    bool valid = true;
+    for (size_t i = 0; valid && i < json_array_size(given); i++) {
+        const char *text = json_string_value(json_array_get(given, i)),
+                   *equals = strchr(text, '=');
+        valid = equals != NULL && equals != text &&
+                binding_append(input, json_pack("{s:s%,s:o}", "name", text,
+                                                (size_t)(equals - text), "values",
+                                                list_split(equals + 1, ',')));
+    }
+    if (!valid) {
+        cli_usage(input->cli,
+                  "--lists takes lists like 'tags=a,b;season=spring', not '%s'",
+                  input->text);
+    }
+    json_decref(given);
+    return valid;
 }
 
 bool bind_coordinates(const struct binding_input *input)

@@ -13,6 +13,8 @@ binding_reader bind_attribute;   /* NAME=VALUE */
 binding_reader bind_axis;        /* NAME=VALUE,... */
 binding_reader bind_kit;         /* SKU[:QTY],... */
 binding_reader bind_category;    /* A/B/C */
+binding_reader bind_categories;  /* A/B;C/D */
+binding_reader bind_lists;       /* NAME=A,B;... */
 binding_reader bind_coordinates; /* --latitude and --longitude */
 binding_reader bind_consent;
 rpc_command_show sku_show_generated;

@@ -414,8 +414,9 @@ static enum command_exit rec_print_explained(struct cli *cli, json_t *shown)
     json_t *why = view_render(&cli->output, &explanation_view, response);
     json_t *items = json_object_get(why, "items");
     for (size_t i = 0; i < json_array_size(items); i++) {
-        static const char *const kept[] = {"rank",       "offer",   "partial_match",
-                                           "product_id", "options", "attributes"};
+        static const char *const kept[] = {"rank",           "offer",   "partial_match",
+                                           "product_id",     "options", "attributes",
+                                           "attribute_lists"};
         for (size_t k = 0; k < sizeof kept / sizeof kept[0]; k++) {
             field_copy(json_array_get(items, i),
                        json_array_get(json_object_get(shown, "items"), i), kept[k]);

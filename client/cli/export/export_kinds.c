@@ -10,6 +10,7 @@
 #include "client/cli/core/text.h"
 #include "client/cli/export/export_orders.h"
 #include "client/cli/formats/sku_columns.h"
+#include "client/cli/formats/sku_lists.h"
 #include "client/cli/reader/schema.h"
 #include "shard/base/memory.h"
 
@@ -113,6 +114,10 @@ static void export_sku_columns(const struct souk_sku_list_reply *reply, size_t i
         if (value != NULL && column->kind == SKU_COLUMN_TIME &&
             text_time_ms(json_string_value(value), &time_ms)) {
             output_time(row, column->name, time_ms);
+        } else if (value != NULL && column->kind == SKU_COLUMN_PATHS) {
+            json_object_set_new(row, column->name, category_paths_format(value));
+        } else if (value != NULL && column->kind == SKU_COLUMN_LISTS) {
+            json_object_set_new(row, column->name, attribute_lists_format(value));
         } else if (value != NULL) {
             json_object_set(row, column->name, value);
         }

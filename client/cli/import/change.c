@@ -6,6 +6,8 @@
 #include "client/cli/core/field.h"
 #include "client/cli/core/text.h"
 #include "client/cli/import/import_record.h"
+#include "client/cli/import/import_sale.h"
+#include "shard/base/catalog_limits.h"
 
 enum {
     CHANGE_STOCK_FACTOR = 10,
@@ -13,14 +15,20 @@ enum {
     CHANGE_LIST_FACTOR = 5, /* of a new list price against the SKU's own */
 };
 
-bool change_concerns(const struct souk_import_row *record)
+bool change_writes_price(const struct souk_import_row *record)
 {
     for (size_t i = 0; i < record->update_mask_count; i++) {
         if (strcmp(record->update_mask[i], "price") == 0) {
             return true;
         }
     }
-    return record->kind == SOUK_IMPORT_STOCK || record->kind == SOUK_IMPORT_LIST_PRICE;
+    return false;
+}
+
+bool change_concerns(const struct souk_import_row *record)
+{
+    return record->kind == SOUK_IMPORT_STOCK || record->kind == SOUK_IMPORT_LIST_PRICE ||
+           change_writes_price(record) || import_sale_entry(record) != NULL;
 }
 
 const char *change_sku_id(const struct souk_import_row *record)
@@ -46,7 +54,8 @@ bool change_writes_zero(const struct souk_import_row *record)
     }
     return record->kind == SOUK_IMPORT_LIST_PRICE
                ? price->remove || change_amount(price->price) <= 0
-               : change_amount(record->record.sku.price) <= 0;
+               : change_writes_price(record) &&
+                     change_amount(record->record.sku.price) <= 0;
 }
 
 static bool change_reaches(double before, double after, double factor)
@@ -134,8 +143,7 @@ static json_t *change_money(const struct souk_money *money)
                            (json_int_t)money->units, "nanos", money->nanos);
 }
 
-/* One spelling for each price, so that json_equal compares them. */
-static json_t *change_price(const struct souk_import_list_price *price)
+json_t *change_price(const struct souk_import_list_price *price)
 {
     if (price->price.currency[0] == '\0') {
         return NULL;
@@ -194,13 +202,54 @@ static bool change_has_ended(const json_t *price, int64_t now_ms)
     return text_time_ms(field_text(price, "end_time"), &end_ms) && end_ms <= now_ms;
 }
 
+json_t *change_with_sale(json_t *values, const json_t *list_prices)
+{
+    json_t *all = values != NULL ? json_copy(values) : json_object(),
+           *sale = json_array();
+    for (size_t i = 0; i < json_array_size(list_prices); i++) {
+        const struct souk_import_list_price price =
+            change_read_price(json_array_get(list_prices, i));
+        if (strcmp(price.price_list, PRICE_LIST_SALE) == 0) {
+            json_array_append_new(sale, change_price(&price));
+        }
+    }
+    json_object_set_new(all, "sale", sale);
+    return all;
+}
+
+/* `before` and `after` have the SKU's own price. */
+static void change_add_sale(struct change *change, const struct souk_import_row *record,
+                            const json_t *sku, json_t *before, json_t *after)
+{
+    const char *equals = strchr(import_sale_entry(record), '=');
+    json_t *written = equals != NULL ? json_loads(equals + 1, 0, NULL) : NULL;
+    json_t *old = change_with_sale(before, json_object_get(sku, "list_prices")),
+           *next = change_with_sale(after, written);
+    if (!json_equal(json_object_get(old, "sale"), json_object_get(next, "sale"))) {
+        const double sale =
+            change_amount(field_money(json_array_get(written, 0), "price"));
+        json_decref(change->json);
+        change->json = change_json(record, json_incref(old), json_incref(next));
+        change->verdict = before != NULL ? CHANGE_ALTERED : CHANGE_ADDED;
+        change->drastic |=
+            written != NULL &&
+            sale * CHANGE_LIST_FACTOR <= change_amount(field_money(before, "price"));
+    }
+    json_decref(written);
+    json_decref(old);
+    json_decref(next);
+}
+
 struct change change_of_price(const struct souk_import_row *record, const json_t *sku,
                               int64_t now_ms)
 {
     bool listed = record->kind == SOUK_IMPORT_LIST_PRICE;
     const struct souk_import_list_price price =
-        listed ? record->record.list_price
-               : (struct souk_import_list_price){.price = record->record.sku.price};
+        listed
+            ? record->record.list_price
+            : (struct souk_import_list_price){.price = change_writes_price(record)
+                                                           ? record->record.sku.price
+                                                           : field_money(sku, "price")};
     json_t *written = change_price(&price);
     json_t *before = change_stored_price(sku, listed ? written : NULL);
     json_t *after = price.remove ? NULL : written;
@@ -220,6 +269,9 @@ struct change change_of_price(const struct souk_import_row *record, const json_t
                  : change_reaches(change_amount(old), change_amount(price.price),
                                   before != NULL ? CHANGE_PRICE_FACTOR
                                                  : CHANGE_LIST_FACTOR));
+    }
+    if (import_sale_entry(record) != NULL) {
+        change_add_sale(&change, record, sku, before, after);
     }
     if (sku == NULL && (listed || record->record.sku.etag != NULL)) {
         change = (struct change){.verdict = CHANGE_UNKNOWN_SKU, .json = change.json};

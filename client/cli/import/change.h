@@ -43,4 +43,11 @@ struct change change_of_price(const struct souk_import_row *record, const json_t
  * identity as `list_price`. It is the caller's, and NULL if there is none. */
 json_t *change_stored_price(const json_t *sku, const json_t *list_price);
 
+/* Whether a catalogue row writes the SKU's own price. */
+bool change_writes_price(const struct souk_import_row *record);
+/* A new ListPrice of the API, in one spelling for each price, so that json_equal compares them. */
+json_t *change_price(const struct souk_import_list_price *price);
+/* A copy of a change's values, which may be NULL, with the catalogue's sale among these prices under "sale". */
+json_t *change_with_sale(json_t *values, const json_t *list_prices);
+
 #endif

@@ -8,18 +8,23 @@
 
 #include "client/cli/core/field.h"
 #include "client/cli/import/import_identity.h"
+#include "client/cli/import/import_sale.h"
 #include "client/lib/call_json.h"
+#include "shard/base/assert.h"
 #include "shard/base/memory.h"
 
 enum {
     DIFFERENCE_BATCH = SOUK_BATCH_MAX,
     DIFFERENCE_EXAMPLES = 20,
+    DIFFERENCE_SALE_BYTES = 256,
 };
 
 /* A record with its own copies of the texts that change.h reads. */
 struct difference_item {
     struct souk_import_row record;
     char texts[3][SOUK_ID_BYTES_MAX + 1];
+    const char *mask[2];
+    char sale[DIFFERENCE_SALE_BYTES];
 };
 
 struct difference_batch {
@@ -89,7 +94,16 @@ static void difference_keep(struct difference_item *item, struct souk_import_row
         difference_keep_text(&record.record.list_price.price_list, item->texts[1]);
         difference_keep_text(&record.record.list_price.competitor, item->texts[2]);
     } else {
+        const char *sale = import_sale_entry(&record);
         difference_keep_text(&record.record.sku.sku_id, item->texts[0]);
+        record.update_mask_count = change_writes_price(&record);
+        record.update_mask = item->mask;
+        item->mask[0] = "price";
+        if (sale != NULL) {
+            ASSERT(strlen(sale) < sizeof item->sale); /* an amount and two times */
+            item->mask[record.update_mask_count++] =
+                memmove(item->sale, sale, strlen(sale) + 1);
+        }
     }
     item->record = record;
 }
@@ -341,6 +355,14 @@ static json_t *difference_values(const json_t *change, const char *key)
     if (json_object_get(values, "cost") != NULL) {
         field_format_money(values, "cost");
     }
+    json_t *sale = json_array_get(json_object_get(values, "sale"), 0);
+    if (sale != NULL) {
+        const struct souk_money price = field_money(sale, "price");
+        output_money(values, "sale_price", &price);
+        output_text(values, "sale_start", field_text(sale, "start_time"));
+        output_text(values, "sale_end", field_text(sale, "end_time"));
+    }
+    json_object_del(values, "sale");
     return values != NULL ? values : json_null();
 }
 

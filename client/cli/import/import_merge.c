@@ -269,7 +269,9 @@ static void merge_count_values(struct import_merge *merge, const struct merge_ro
         const char *field = row->schema->fields[i].name;
         if (row->values[i] == NULL ||
             schema_listed("attributes|brand|category|cost|cost_currency|gtins|aliases|"
-                          "embedding|address|souk_persona",
+                          "embedding|address|souk_persona|additional_categories|"
+                          "attribute_lists|catalog_sale_price|catalog_sale_start|"
+                          "catalog_sale_end",
                           field)) {
             continue;
         }
@@ -278,7 +280,8 @@ static void merge_count_values(struct import_merge *merge, const struct merge_ro
         /* A blank cell clears most fields. */
         if (text != NULL ||
             !schema_mentions(field, "name|state|type|_tracking|_consent|min_quantity")) {
-            merge_compare(merge, group, i, (struct row_pair){field, text});
+            merge_compare(merge, group, i,
+                          (struct row_pair){.name = field, .text = text});
         }
     }
     for (size_t i = 0; i < row->option_count; i++) {

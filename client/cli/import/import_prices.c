@@ -7,6 +7,7 @@
 #include "client/cli/core/field.h"
 #include "client/cli/import/import_catalog.h"
 #include "client/cli/import/import_value.h"
+#include "shard/base/catalog_limits.h"
 
 void import_find_price_lists(struct cli *cli, struct import_rules *rules)
 {
@@ -28,7 +29,7 @@ static void price_check_list(const struct import_rules *rules, struct row *row,
                              const struct souk_import_list_price *price)
 {
     if (rules->price_lists == NULL || row_value(row, "price_list") == NULL ||
-        price->remove) {
+        price->remove || strcmp(price->price_list, PRICE_LIST_SALE) == 0) {
         return;
     }
     for (size_t i = 0; i < json_array_size(rules->price_lists); i++) {

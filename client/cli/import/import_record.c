@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -10,6 +11,7 @@
 #include "client/cli/core/text.h"
 #include "client/cli/import/import_catalog.h"
 #include "client/cli/import/import_prices.h"
+#include "client/cli/import/import_sale.h"
 #include "client/cli/import/import_sku_columns.h"
 #include "client/cli/import/import_stock.h"
 #include "client/cli/import/import_value.h"
@@ -37,9 +39,10 @@ static bool import_writes(const struct import_rules *rules, struct row *row,
     static const char *const kept[] = {"name", "state", "type", "stock_tracking",
                                        "lot_tracking"};
     static const char *const never[] = {
-        "currency",         "cost_currency",     "personalization_consent",
-        "evidence_consent", "marketing_consent", "deleted",
-        "souk_persona"};
+        "currency",         "cost_currency",      "personalization_consent",
+        "evidence_consent", "marketing_consent",  "deleted",
+        "souk_persona",     "catalog_sale_price", "catalog_sale_start",
+        "catalog_sale_end"};
     if (rules->kind == IMPORT_CATALOG && sku_column_exists(field)) {
         return false; /* sku_columns_import decides */
     }
@@ -107,7 +110,29 @@ static void import_mask(const struct import_rules *rules, struct row *row,
     out->update_mask_count = count;
 }
 
-void import_record_ignore_blanks(const struct import_rules *rules, struct row *row,
+void import_mask_add(struct row *row, struct souk_import_row *record, const char *path,
+                     json_t *value)
+{
+    const size_t count = record->update_mask_count++;
+    const char **mask =
+        (const char **)arena_alloc(row->arena, (count + 1) * sizeof *mask);
+    for (size_t i = 0; i < count; i++) {
+        mask[i] = record->update_mask[i];
+    }
+    mask[count] = path;
+    record->update_mask = mask;
+    if (value != NULL) {
+        char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
+        const size_t size = strlen(path) + sizeof "=" + strlen(text);
+        char *entry = arena_alloc(row->arena, size);
+        (void)snprintf(entry, size, "%s=%s", path, text);
+        mask[count] = entry;
+        free(text);
+        json_decref(value);
+    }
+}
+
+void import_record_ignore_blanks(struct import_rules *rules, struct row *row,
                                  struct souk_import_row *record)
 {
     size_t kept = 0;
@@ -123,8 +148,9 @@ void import_record_ignore_blanks(const struct import_rules *rules, struct row *r
     }
     row->attribute_count = kept;
     import_mask(rules, row, record);
-    (void)sku_columns_import(row, rules->feature_level,
-                             record); /* it has accepted these values */
+    /* It has accepted these values. */
+    (void)sku_columns_import(row, rules->feature_level, record);
+    import_sale(rules, row, record);
 }
 
 /* --- The catalogue ---------------------------------------------------------------------- */
@@ -237,7 +263,7 @@ static void import_keep_unit_price(struct row *row)
     const char *text = row_value(row, "price");
     if (row->mapping->vendor == NULL && row->attribute_count < ROW_ATTRIBUTES_MAX) {
         row->attributes[row->attribute_count++] =
-            (struct row_pair){name, text != NULL ? text : ""};
+            (struct row_pair){.name = name, .text = text != NULL ? text : ""};
     }
     if (text == NULL) {
         row_set(row, "price", NULL);
@@ -342,6 +368,7 @@ static bool import_catalog_row(struct import_rules *rules, struct row *row,
     if (!sku_columns_import(row, rules->feature_level, out)) {
         return false;
     }
+    import_sale(rules, row, out);
     /* A row without a name updates a SKU, as in a price list. One that creates a nameless SKU
      * says its state, as an export does. */
     if (rules->changes || row_value(row, "name") != NULL ||
@@ -411,18 +438,10 @@ static bool import_kit_row(struct import_rules *rules, struct row *row,
 /* A mask that names one purpose of consent writes no other unless it names that too. */
 static void import_mask_marketing(struct row *row, struct souk_import_row *out)
 {
-    const char **mask =
-        arena_alloc(row->arena, (out->update_mask_count + 2) * sizeof *mask);
-    size_t count = 0;
-    for (; count < out->update_mask_count; count++) {
-        mask[count] = out->update_mask[count];
-    }
-    mask[count++] = "consent.marketing_granted";
+    import_mask_add(row, out, "consent.marketing_granted", NULL);
     if (out->record.customer.consent_given) {
-        mask[count++] = "consent";
+        import_mask_add(row, out, "consent", NULL);
     }
-    out->update_mask = mask;
-    out->update_mask_count = count;
 }
 
 static bool import_customer_row(struct import_rules *rules, struct row *row,

@@ -87,7 +87,11 @@ uint64_t import_key(uint64_t key, const char *text);
 void import_rules_locate(struct import_rules *rules,
                          const struct souk_location *location);
 /* Makes a converted catalogue row write only the fields for which it has a value. */
-void import_record_ignore_blanks(const struct import_rules *rules, struct row *row,
+void import_record_ignore_blanks(struct import_rules *rules, struct row *row,
                                  struct souk_import_row *record);
+
+/* Adds a path to the record's mask. A value, whose reference is taken, sets a field that its struct lacks. */
+void import_mask_add(struct row *row, struct souk_import_row *record, const char *path,
+                     json_t *value);
 
 #endif

@@ -32,7 +32,8 @@ static const struct schema import_schemas[IMPORT_KINDS] = {
         MAY("category"), ALSO("price", PRICE_IN_CENTS "|unit_price"), MAY("currency"), MAY("product_id"),
         ALSO("cost", COST_NAMES), MAY("cost_currency"),
         MAY("unit"), MAY("unit_exponent"), MAY("gtins"), MAY("aliases"), MAY("attributes"), MAY("options"),
-        MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking"), SKU_COLUMNS(SKU_COLUMN_FIELD)}},
+        MAY("embedding"), MAY("stock_tracking"), MAY("lot_tracking"), SKU_COLUMNS(SKU_COLUMN_FIELD)
+        MAY("catalog_sale_price"), MAY("catalog_sale_start"), MAY("catalog_sale_end")}},
     {.kind = "kits", .fields = {
         MUST("sku_id", "kit_sku|kit_sku_id|bundle_sku|" SCHEMA_SKU "|kit|kit_id|bundle|parent_sku|parent|assembly"),
         {"parts", SCHEMA_EITHER, "components"},

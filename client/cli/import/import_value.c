@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "client/cli/core/text.h"
+#include "client/cli/formats/sku_lists.h"
 #include "client/cli/reader/mapping.h"
 #include "client/cli/reader/secrets.h"
 
@@ -182,11 +183,8 @@ bool import_category(struct row *row, const char *const **out_path, size_t *out_
     if (text == NULL) {
         return true;
     }
-    if (!import_list(row, text,
-                     strchr(text, '>') != NULL     ? ">"
-                     : strstr(text, " / ") != NULL ? " / "
-                                                   : "/",
-                     path, IMPORT_PATH_MAX, out_count)) {
+    if (!import_list(row, text, category_separator(text), path, IMPORT_PATH_MAX,
+                     out_count)) {
         return row_bad(row, "category", "deeper than 32");
     }
     for (size_t i = 0; i < *out_count; i++) {

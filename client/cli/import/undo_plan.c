@@ -267,6 +267,12 @@ struct undo_plan undo_plan_price(const json_t *change, const json_t *sku, bool l
     const json_t *after = json_object_get(change, "after");
     const json_t *either = before != NULL ? before : after;
     json_t *stored = change_stored_price(sku, listed ? either : NULL);
+    json_t *sale = json_object_get(before, "sale");
+    if (sale != NULL) {
+        json_t *own = stored;
+        stored = change_with_sale(own, json_object_get(sku, "list_prices"));
+        json_decref(own);
+    }
     bool undone = undo_same_price(stored, before);
     bool imported = undo_same_price(stored, after);
     json_decref(stored);
@@ -283,8 +289,11 @@ struct undo_plan undo_plan_price(const json_t *change, const json_t *sku, bool l
         json_object_set_new(written, "list_prices", json_pack("[o]", entry));
     } else {
         field_copy(written, before, "price");
+        json_object_set(written, "list_prices", sale);
     }
     return (struct undo_plan){.request =
                                   json_pack("{s:o,s:s}", "sku", written, "update_mask",
-                                            listed ? "listPrices.entries" : "price")};
+                                            listed         ? "listPrices.entries"
+                                            : sale != NULL ? "price,listPrices.sale"
+                                                           : "price")};
 }

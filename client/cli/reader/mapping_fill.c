@@ -164,9 +164,9 @@ static void mapping_fill_attributes(const struct mapping *mapping, struct row *r
             return;
         }
         row->attributes[row->attribute_count++] = (struct row_pair){
-            source->attribute != NULL ? source->attribute
-                                      : mapping->names[source->columns[0]],
-            text};
+            .name = source->attribute != NULL ? source->attribute
+                                              : mapping->names[source->columns[0]],
+            .text = text};
     }
 }
 

@@ -57,6 +57,7 @@ struct row_record {
 struct row_pair {
     const char *name;
     const char *text;
+    char separator; /* of an attribute that may have several values; else 0 */
 };
 
 /* What a row's status says about its units. */

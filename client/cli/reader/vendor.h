@@ -11,7 +11,7 @@
 #include "shard/base/map.h"
 
 enum {
-    VENDOR_RULES_MAX = 16,
+    VENDOR_RULES_MAX = 20,
     VENDOR_SIGNATURE_MAX = 3,
     VENDOR_PARENTS_BYTES_MAX = 1024 * 1024 * 1024,
 };
@@ -33,6 +33,8 @@ struct vendor {
      * then come before the rules, and other columns are attributes. */
     const char *proof;
     struct mapping_rule rules[VENDOR_RULES_MAX + 1];
+    char
+        list_separator; /* within the attributes that `adjust` adds; 0: each has one value */
     const char *consulted; /* further columns that `adjust` reads */
     const char
         *inherited; /* columns that a row takes from its parent if they are blank */
@@ -48,6 +50,10 @@ void vendor_translate(struct mapping *mapping);
 /* Marks the row as bad if it is of such an export in a language that is not known. */
 void vendor_check_language(const struct mapping *mapping, struct row *row);
 void vendor_woocommerce_consult(struct mapping *mapping);
+
+/* Splits the row's category. Commas separate paths and `down` their levels; a backslash escapes either.
+ * `root`, which may be NULL, is a first level to leave out. */
+void vendor_category(struct row *row, char down, const char *root);
 
 void vendor_parents_init(struct vendor_parents *parents);
 void vendor_parents_close(struct vendor_parents *parents);

@@ -100,6 +100,18 @@ void vendor_translate(struct mapping *mapping)
         }
         (void)vendor_numbered_alias(mapping->names[i], mapping->aliases[i]);
     }
+    /* The two dates of a sale follow the description, whatever they are called. */
+    const int description = localized ? mapping_column(mapping, "Description") : -1;
+    for (size_t i = 1;
+         description >= 0 && i <= 2 && (size_t)description + 2 < mapping->count; i++) {
+        const size_t column = (size_t)description + i;
+        char words[SCHEMA_WORDS_BYTES];
+        schema_words(mapping->names[column], words);
+        if (schema_mentions(words, "dat|fecha|ía |ата ")) {
+            snprintf(mapping->aliases[column], MAPPING_ALIAS_BYTES, "Date sale price %s",
+                     i == 1 ? "starts" : "ends");
+        }
+    }
     if (localized && numbered) {
         snprintf(mapping->aliases[1], MAPPING_ALIAS_BYTES, "Type");
     }

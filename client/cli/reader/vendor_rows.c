@@ -71,7 +71,8 @@ static void vendor_add(struct row *row, bool option, const char *name, const cha
         row_warn(row, "attributes over 4096 bytes, or after the first 64, are left out");
         return;
     }
-    pairs[(*count)++] = (struct row_pair){name, text};
+    pairs[(*count)++] =
+        (struct row_pair){name, text, row->mapping->vendor->list_separator};
 }
 
 void vendor_parents_init(struct vendor_parents *parents)
@@ -182,45 +183,13 @@ static void vendor_barcode(struct row *row)
     }
 }
 
-/* Takes the deepest of a cell's categories. Commas separate them and `down` their levels; a
- * backslash escapes either. */
-static void vendor_category(struct row *row, char down, const char *root)
+/* Unlike other blank cells of a vendor, a blank sale price removes the stored one. */
+static void vendor_sale(struct row *row)
 {
-    const char *text = row_value(row, "category");
-    json_t *best = NULL, *path = NULL;
-    char *name, *to;
-    if (text == NULL) {
-        return;
+    if (!row_has_column(row, "catalog_sale_price") &&
+        mapping_feeds(row->mapping, "catalog_sale_price")) {
+        row_set(row, "catalog_sale_price", "");
     }
-    name = to = arena_alloc(row->scratch, strlen(text) + 1);
-    for (bool more = true; more; more = *text++ != '\0') {
-        bool escaped = text[0] == '\\' && (text[1] == ',' || text[1] == down);
-        /* Where commas have no space after them, one that has is part of a name. */
-        bool ends = *text == '\0' || (*text == ',' && (root == NULL || text[1] != ' '));
-        if (!ends && *text != down) {
-            text += escaped;
-            *to++ = *text;
-            continue;
-        }
-        const char *level = row_trim(row->scratch, slice_of(name, (size_t)(to - name)));
-        bool first = path == NULL;
-        to = name;
-        path = first ? json_array() : path;
-        if (level[0] != '\0' && !(first && root != NULL && strcmp(level, root) == 0)) {
-            json_array_append_new(path, json_string(level));
-        }
-        if (ends) {
-            bool deeper = best == NULL || json_array_size(path) > json_array_size(best);
-            json_decref(deeper ? best : path);
-            best = deeper ? path : best;
-            path = NULL;
-        }
-    }
-    size_t size = json_dumpb(best, NULL, 0, JSON_COMPACT);
-    char *list = arena_zalloc(row->scratch, size + 1);
-    (void)json_dumpb(best, list, size, JSON_COMPACT);
-    json_decref(best);
-    row_set(row, "category", list);
 }
 
 /* --- Shopify ---------------------------------------------------------------------------- */
@@ -274,6 +243,15 @@ static void vendor_tracking(struct row *row, const char *tracking)
     }
 }
 
+/* Shopify writes this word for a product without a category. */
+static void vendor_shopify_category(struct row *row)
+{
+    const char *category = row_value(row, "category");
+    if (category != NULL && strcasecmp(category, "Uncategorized") == 0) {
+        row_set(row, "category", vendor_cell(row, "Type|Custom Product Type"));
+    }
+}
+
 void vendor_shopify_variant(struct vendor_parents *parents, struct row *row)
 {
     const char *handle = vendor_cell(row, "Handle|URL handle");
@@ -302,6 +280,7 @@ void vendor_shopify_variant(struct vendor_parents *parents, struct row *row)
                 schema_listed("false|0|no", published) ? "draft" : "active");
     }
     vendor_tracking(row, vendor_shopify_tracking(row));
+    vendor_shopify_category(row);
     vendor_barcode(row);
 }
 
@@ -309,6 +288,7 @@ void vendor_shopify_product(struct vendor_parents *parents, struct row *row)
 {
     (void)parents;
     row->skip = row_value(row, "name") == NULL ? "variant and image rows" : NULL;
+    vendor_shopify_category(row);
 }
 
 void vendor_shopify_level(struct vendor_parents *parents, struct row *row)
@@ -529,6 +509,7 @@ void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row)
     }
     vendor_woocommerce_descriptions(row);
     vendor_woocommerce_tracking(row);
+    vendor_sale(row);
     vendor_barcode(row);
 }
 
@@ -569,8 +550,8 @@ static bool vendor_magento_pair(const struct row *row, const char **text,
         value = slice_of(value.data + 1, value.size - 2);
     }
     *out = (struct row_pair){
-        row_trim(row->scratch, slice_of(*text, (size_t)(equals - *text))),
-        row_trim(row->scratch, value)};
+        .name = row_trim(row->scratch, slice_of(*text, (size_t)(equals - *text))),
+        .text = row_trim(row->scratch, value)};
     *text = end + (*end != '\0');
     return true;
 }
@@ -637,6 +618,7 @@ void vendor_magento_sku(struct vendor_parents *parents, struct row *row)
         row_set(row, "state", strcmp(text, "1") == 0 ? "active" : "draft");
     }
     vendor_category(row, '/', "Default Category");
+    vendor_sale(row);
 }
 
 void vendor_magento_level(struct vendor_parents *parents, struct row *row)
@@ -670,6 +652,14 @@ void vendor_google_sku(struct vendor_parents *parents, struct row *row)
          row_has_column(row, "product_id") && i < sizeof axes / sizeof axes[0]; i++) {
         vendor_add(row, true, axes[i][0], vendor_cell(row, axes[i][1]));
     }
+    const char *period = vendor_cell(row, "sale_price_effective_date"),
+               *slash = strchr(period, '/');
+    if (period[0] != '\0') {
+        row_set(row, "catalog_sale_start",
+                row_trim(row->scratch, slice_of(period, strcspn(period, "/"))));
+        row_set(row, "catalog_sale_end", slash != NULL ? slash + 1 : NULL);
+    }
+    vendor_sale(row);
     vendor_barcode(row);
 }
 

@@ -63,5 +63,6 @@ bool replica_lag_is_unknown(const json_t *replica);
 
 /* A list of souk.v1.Attribute as an object. */
 void format_attributes(const struct view_cell *cell);
+void format_lists(const struct view_cell *cell); /* attribute lists */
 
 #endif

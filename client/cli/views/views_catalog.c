@@ -2,6 +2,7 @@
 /* The views of SKUs, products, locations and customers. */
 #include <string.h>
 
+#include "client/cli/formats/sku_lists.h"
 #include "client/cli/views/views.h"
 
 /* A list of messages with a name, as one object. The value is the first of `fields` that a
@@ -31,7 +32,21 @@ void format_attributes(const struct view_cell *cell)
 
 static void format_axes(const struct view_cell *cell)
 {
-    view_set(cell, named_values(cell->value, (const char *const[]){"values", NULL}));
+    view_set(cell, attribute_lists_format(cell->value));
+}
+
+void format_lists(const struct view_cell *cell)
+{
+    if (json_array_size(cell->value) > 0) {
+        format_axes(cell);
+    }
+}
+
+static void format_categories(const struct view_cell *cell)
+{
+    if (json_array_size(cell->value) > 0) {
+        view_set(cell, category_paths_format(cell->value));
+    }
 }
 
 /* A table shows only the length. */
@@ -115,8 +130,10 @@ const struct view sku_view = {
         {"price", view_money, .text = "currency"},
         {"brand", view_value},
         {"category_path", view_value},
+        {"additional_categories", format_categories},
         {"product_id", view_value},
         {"attributes", format_attributes},
+        {"attribute_lists", format_lists},
         {"options", format_attributes},
         {"gtins", view_value},
         {"aliases", view_value},

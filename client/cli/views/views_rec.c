@@ -105,6 +105,7 @@ static const struct view item_view = {
         {"product_id", view_value},
         {"options", format_attributes},
         {"attributes", format_attributes},
+        {"attribute_lists", format_lists},
         {"stock", format_stock, .view = &item_stock_view},
         {"reasons", format_because, "because"},
         {"reasons", view_list_always, .view = &reason_view},

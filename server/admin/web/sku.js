@@ -11,13 +11,22 @@ const LEDGER_MAX = 1000;
 const BUCKETS = { on_hand: "on hand", held: "held", committed: "committed", damaged: "damaged",
   quality_control: "in quality control", safety_stock: "safety stock", incoming: "incoming" };
 const KNOWN = ["sku_id", "name", "state", "brand", "category_path", "price", "cost", "attributes", "options",
-  "etag", "create_time", "update_time", "embedding", "list_prices"];
+  "etag", "create_time", "update_time", "embedding", "list_prices", "additional_categories", "attribute_lists"];
+
+const categories = (sku) => [sku.category_path, ...(sku.additional_categories ?? []).map((path) => path.names)]
+  .filter((names) => names.length > 0).map((names) => names.join(" › ")).join("; ");
+
+function attributes(sku) {
+  const lists = new Map((sku.attribute_lists ?? []).map((list) => [list.name, list.values.join(" · ")]));
+  const single = [...sku.options, ...sku.attributes.filter((each) => !lists.has(each.name))];
+  return [...single.map((each) => [each.name, attributeValue(each)]), ...lists];
+}
 
 const description = (sku) => [
   html("h2", {}, sku.name || sku.sku_id),
   facts([["Id", sku.sku_id], ["State", words(sku.state, "SKU_STATE_")], ["Brand", sku.brand],
-    ["Category", sku.category_path.join(" › ")], ["Price", money(sku.price)], ["Cost", money(sku.cost)],
-    ...[...sku.options, ...sku.attributes].map((each) => [each.name, attributeValue(each)]), ...otherFacts(sku, KNOWN)]),
+    ["Category", categories(sku)], ["Price", money(sku.price)], ["Cost", money(sku.cost)],
+    ...attributes(sku), ...otherFacts(sku, KNOWN)]),
   line(may("SearchOrders") && link("stock/orders", { sku: sku.sku_id, show: "all" }, "Orders"),
     may("Recommend") && link("merchandising", { placement: "similar", seed: sku.sku_id }, "Similar items")),
 ];

@@ -119,6 +119,8 @@ static enum status intake_mask(const Google__Protobuf__FieldMask *mask,
 static const struct intake_path intake_sku_paths[] = {
     {"kit.parts", SKU_FIELD_KIT},
     {"list_prices.entries", SKU_FIELD_PRICE_ENTRIES},
+    {"list_prices.sale", SKU_FIELD_PRICE_ENTRIES | SKU_FIELD_SALE},
+    {"attribute_lists.entries", SKU_FIELD_LIST_ENTRIES},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},
     SKU_FIELDS(INTAKE_PATH, INTAKE_PATH) /* each field by its name */
@@ -196,6 +198,65 @@ static enum status intake_texts(char **texts, size_t count,
     return STATUS_OK;
 }
 
+static enum status intake_distinct(const struct inventory_axis *list, const char *field,
+                                   struct problem *problem)
+{
+    for (uint32_t i = 0; i < list->value_count; i++) {
+        for (uint32_t j = 0; j < i; j++) {
+            REJECT_IF(slice_equal(list->values[i], list->values[j]), field,
+                      "value %u duplicates value %u", i, j);
+        }
+    }
+    return STATUS_OK;
+}
+
+static enum status intake_paths(Souk__V1__CategoryPath **messages, size_t count,
+                                const struct intake_rules *rules, struct arena *arena,
+                                const struct inventory_axis **out,
+                                struct problem *problem)
+{
+    char field[INTAKE_FIELD_BYTES];
+    const struct intake_rules names = {field, INVENTORY_CATEGORY_DEPTH_MAX,
+                                       INVENTORY_LIST_VALUE_BYTES_MAX};
+    TRY(check_count(rules->field, count, 0, rules->count_max, problem));
+    struct inventory_axis *paths = arena_zalloc(arena, (count + 1) * sizeof *paths);
+    TRY(intake_allocated(paths, problem));
+    for (size_t i = 0; i < count; i++) {
+        snprintf(field, sizeof field, "%s[%zu].names", rules->field, i);
+        TRY(intake_texts(messages[i]->names, messages[i]->n_names, &names, arena,
+                         &paths[i].values, problem));
+        paths[i].value_count = (uint32_t)messages[i]->n_names;
+    }
+    *out = paths;
+    return STATUS_OK;
+}
+
+static enum status intake_lists(Souk__V1__AttributeList **messages, size_t count,
+                                const struct intake_rules *rules, struct arena *arena,
+                                const struct inventory_axis **out,
+                                struct problem *problem)
+{
+    char field[INTAKE_FIELD_BYTES];
+    const struct intake_rules values = {field, INVENTORY_LIST_VALUES_MAX,
+                                        INVENTORY_LIST_VALUE_BYTES_MAX};
+    TRY(check_count(rules->field, count, 0, rules->count_max, problem));
+    struct inventory_axis *lists = arena_zalloc(arena, (count + 1) * sizeof *lists);
+    TRY(intake_allocated(lists, problem));
+    for (size_t i = 0; i < count; i++) {
+        snprintf(field, sizeof field, "%s[%zu]", rules->field, i);
+        TRY(check_text(field, messages[i]->name, INTAKE_NAME_BYTES_MAX, &lists[i].name,
+                       problem));
+        REJECT_IF(lists[i].name.size == 0, field, "needs a name");
+        snprintf(field, sizeof field, "%s[%zu].values", rules->field, i);
+        TRY(intake_texts(messages[i]->values, messages[i]->n_values, &values, arena,
+                         &lists[i].values, problem));
+        lists[i].value_count = (uint32_t)messages[i]->n_values;
+        TRY(intake_distinct(&lists[i], field, problem));
+    }
+    *out = lists;
+    return STATUS_OK;
+}
+
 /* The conversions that the lists of catalog_fields.h yield. They expect RESOURCE to be defined as
  * the name of the message, and fill `plain`. */
 #define TAKE_QUOTE(...)                 #__VA_ARGS__
@@ -210,6 +271,8 @@ static enum status intake_texts(char **texts, size_t count,
 #define TAKE_TEXTS                 intake_texts
 #define TAKE_ATTRIBUTES            intake_attributes
 #define TAKE_AXES                  intake_axes
+#define TAKE_PATHS                 intake_paths
+#define TAKE_LISTS                 intake_lists
 #define TAKE_ONE(kind, bit, level, member, field, detail)                                \
     TAKE_##kind(plain->member, RESOURCE->field, TAKE_PATH(RESOURCE.field), detail)
 #define TAKE_MANY(kind, bit, level, member, field, detail, count, most)                  \
@@ -382,6 +445,11 @@ enum status intake_sku(const Souk__V1__Sku *sku, const Google__Protobuf__FieldMa
     TRY(check_count("sku.attributes", sku->n_attributes, 0, out->attributes_max,
                     problem));
     SKU_FIELDS(FIELD_SKIP, TAKE_MANY)
+    if (out->update_mask & SKU_FIELD_LIST_ENTRIES) {
+        /* A mask with both paths replaces all lists. */
+        out->update_mask ^=
+            out->update_mask & SKU_FIELD_LISTS ? SKU_FIELD_LIST_ENTRIES : SKU_FIELD_LISTS;
+    }
     SKU_FIELDS(TAKE_LATER, TAKE_LATER_MANY)
     if (mask != NULL) {
         TRY(intake_sku_merged(mask, arena, out, problem));
@@ -414,14 +482,8 @@ static enum status intake_axis(const Souk__V1__OptionAxis *message, const char *
               "needs a name and at least one value");
     TRY(intake_texts(message->values, message->n_values, &rules, arena, &out->values,
                      problem));
-    for (uint32_t i = 0; i < message->n_values; i++) {
-        for (uint32_t j = 0; j < i; j++) {
-            REJECT_IF(slice_equal(out->values[i], out->values[j]), field,
-                      "value %u duplicates value %u", i, j);
-        }
-    }
     out->value_count = (uint32_t)message->n_values;
-    return STATUS_OK;
+    return intake_distinct(out, field, problem);
 }
 
 static enum status intake_axes(Souk__V1__OptionAxis **messages, size_t count,

@@ -49,7 +49,8 @@ static enum status entry_name(const Souk__V1__ListPrice *price, struct place *pl
     if (price->competitor[0] == '\0') {
         out->name = slice_from_string(price->price_list);
         return out->name.size <= PRICE_NAME_BYTES_MAX &&
-                       strspn(price->price_list, letters) == out->name.size
+                       (strspn(price->price_list, letters) == out->name.size ||
+                        price_entry_is_sale(out))
                    ? STATUS_OK
                    : place_fail(place, ".price_list",
                                 "expected up to 64 letters, digits, '.', '_' or '-'");

@@ -220,6 +220,37 @@ static Souk__V1__OptionAxis **reply_axes(struct reply *reply,
     return messages;
 }
 
+static Souk__V1__CategoryPath **reply_paths(struct reply *reply,
+                                            const struct inventory_axis *paths,
+                                            uint32_t count, size_t *out_count)
+{
+    Souk__V1__CategoryPath **messages =
+        (Souk__V1__CategoryPath **)reply_array(reply, count, sizeof **messages);
+    *out_count = messages ? count : 0;
+    for (uint32_t i = 0; i < *out_count; i++) {
+        souk__v1__category_path__init(messages[i]);
+        messages[i]->names = reply_texts(reply, paths[i].values, paths[i].value_count,
+                                         &messages[i]->n_names);
+    }
+    return messages;
+}
+
+Souk__V1__AttributeList **reply_attribute_lists(struct reply *reply,
+                                                const struct inventory_axis *lists,
+                                                uint32_t count, size_t *out_count)
+{
+    Souk__V1__AttributeList **messages =
+        (Souk__V1__AttributeList **)reply_array(reply, count, sizeof **messages);
+    *out_count = messages ? count : 0;
+    for (uint32_t i = 0; i < *out_count; i++) {
+        souk__v1__attribute_list__init(messages[i]);
+        messages[i]->name = reply_text(reply, lists[i].name);
+        messages[i]->values = reply_texts(reply, lists[i].values, lists[i].value_count,
+                                          &messages[i]->n_values);
+    }
+    return messages;
+}
+
 /* Fills `message` from a resource and its list in catalog_fields.h. */
 #define SHOW_TEXT(to, from)   to = reply_text(reply, from);
 #define SHOW_ID               SHOW_TEXT
@@ -230,6 +261,8 @@ static Souk__V1__OptionAxis **reply_axes(struct reply *reply,
 #define SHOW_TEXTS            reply_texts
 #define SHOW_ATTRIBUTES       reply_attributes
 #define SHOW_AXES             reply_axes
+#define SHOW_PATHS            reply_paths
+#define SHOW_LISTS            reply_attribute_lists
 #define SHOW_ONE(kind, bit, level, member, field, detail)                                \
     SHOW_##kind(message->field, shown->member)
 #define SHOW_MANY(kind, bit, level, member, field, detail, count, most)                  \

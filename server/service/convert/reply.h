@@ -88,6 +88,9 @@ Souk__V1__ItemStatus *reply_item_status(struct reply *reply,
                                         const struct problem *problem);
 Souk__V1__ItemStatus *reply_item_ok(struct reply *reply);
 
+Souk__V1__AttributeList **reply_attribute_lists(struct reply *reply,
+                                                const struct inventory_axis *lists,
+                                                uint32_t count, size_t *out_count);
 Souk__V1__Attribute **reply_attributes(struct reply *reply,
                                        const struct inventory_attribute *attributes,
                                        uint32_t count, size_t *out_count);

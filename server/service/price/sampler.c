@@ -230,9 +230,10 @@ static void sku_note(struct price_sampler *sampler, struct sampled_sku *sku,
     bool keeps = of_series && (promotion != NULL ||
                                scope_dates(&sampler->scope, sku->priced.price_list));
     /* A list without dates may be removed too. Its prices can change before the next sample, so they are only a lower bound. */
-    if (!keeps &&
-        (of_series ? sku->priced.price_list.size > 0 && (lower || sku->priced.on_sale)
-                   : lower && promotion != NULL)) {
+    if (!keeps && (of_series ? sku->priced.price_list.size > 0 &&
+                                   !price_list_is_sale(sku->priced.price_list) &&
+                                   (lower || sku->priced.on_sale)
+                             : lower && promotion != NULL)) {
         struct price_audience audience = probe->audience;
         audience.conditional |= of_series;
         entry.name = price_audience_name(audience, sampler->scatter.arena);

@@ -2,6 +2,7 @@
 #include "server/service/recommend/recommend_listing.h"
 
 #include "server/service/call/service_private.h"
+#include "shard/base/attribute_name.h"
 #include "shard/base/identifier.h"
 
 enum {
@@ -163,17 +164,25 @@ void recommend_listing_item(const struct recommend_plan *plan,
                             Souk__V1__RecommendedItem *item)
 {
     struct inventory_attribute chosen[ITEM_ATTRIBUTES_MAX];
-    uint32_t count = 0;
+    struct inventory_axis lists[ITEM_ATTRIBUTES_MAX];
+    uint32_t count = 0, list_count = 0;
     if (!plan->is_search && plan->attribute_count == 0) {
         return;
     }
     for (uint32_t i = 0; i < sku->attribute_count && count < plan->attribute_count; i++) {
-        bool wanted = false;
-        for (uint32_t n = 0; n < plan->attribute_count; n++) {
-            wanted |= slice_equal(plan->attributes[n], sku->attributes[i].name);
-        }
         chosen[count] = sku->attributes[i];
-        count += wanted;
+        count += attribute_name_listed(plan->attributes, plan->attribute_count,
+                                       chosen[count].name);
+    }
+    for (uint32_t i = 0;
+         i < sku->attribute_list_count && list_count < plan->attribute_count; i++) {
+        lists[list_count] = sku->attribute_lists[i];
+        list_count += attribute_name_listed(plan->attributes, plan->attribute_count,
+                                            lists[list_count].name);
+    }
+    if (list_count > 0) {
+        item->attribute_lists =
+            reply_attribute_lists(reply, lists, list_count, &item->n_attribute_lists);
     }
     item->product_id = reply_text(reply, sku->product_id);
     if (sku->option_count > 0) {

@@ -5,6 +5,7 @@
 #include "shard/base/attribute_name.h"
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/price_book.h"
+#include "shard/inventory/sku_lists.h"
 #include "shard/inventory/state/rows.h"
 
 /* Takes from `from` the fields that the mask names. */
@@ -298,8 +299,13 @@ static bool catalog_merge_lists(const struct inventory *inventory,
     } else if (command->merged_count > 0 &&
                !catalog_merge_attributes(command, merged, arena, written)) {
         outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_OTHER);
+    } else if (!sku_lists_merge(merged, mask, arena, written)) {
+        outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_ATTRIBUTE_LISTS);
     } else if (mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES) &&
-               !price_book_write(merged, written->list_prices, !(mask & SKU_FIELD_PRICES),
+               !price_book_write(merged, written->list_prices,
+                                 mask & SKU_FIELD_PRICES ? PRICE_WRITE_ALL
+                                 : mask & SKU_FIELD_SALE ? PRICE_WRITE_SALE
+                                                         : PRICE_WRITE_ENTRIES,
                                  inventory->log_ms, arena)) {
         outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LIST_PRICES);
     } else {
@@ -350,7 +356,7 @@ void catalog_sku_upsert(struct inventory *inventory,
         row = state_sku_add(inventory, hash, command->sku.sku_id);
         out->created = true;
     }
-    catalog_merge(&merged, &written, mask);
+    catalog_merge(&merged, &written, mask | SKU_FIELD_LISTS);
     if (state_level_3(inventory)) {
         price_book_remember(&merged, &before, inventory->log_ms, arena);
     }

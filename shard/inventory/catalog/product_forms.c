@@ -6,7 +6,7 @@
 WIRE_KNOWS(inventory_axis, 32);
 WIRE_KNOWS(inventory_product, 104);
 
-static void axis_wire(struct wire *wire, struct inventory_axis *axis)
+void axis_wire(struct wire *wire, struct inventory_axis *axis)
 {
     wire_slice(wire, &axis->name);
     WIRE_LIST(wire, axis->values, axis->value_count, wire_slice);

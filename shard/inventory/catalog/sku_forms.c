@@ -5,7 +5,7 @@
 
 WIRE_KNOWS(inventory_attribute, 48);
 WIRE_KNOWS(inventory_money, 24);
-WIRE_KNOWS(inventory_sku, 360); /* what price_scope_apply sets does not travel */
+WIRE_KNOWS(inventory_sku, 384); /* what price_scope_apply sets does not travel */
 
 WIRE_INLINE void attribute_wire(struct wire *wire, struct inventory_attribute *attribute)
 {
@@ -28,6 +28,19 @@ enum {
     SKU_LOTS_SHIFT = 5,   /* likewise, two bits for enum sku_lots */
     SKU_LOTS = 3 << SKU_LOTS_SHIFT,
 };
+
+static bool sku_has_lists(const struct inventory_sku *sku)
+{
+    return sku->additional_category_count > 0 || sku->attribute_list_count > 0;
+}
+
+WIRE_INLINE void sku_lists_wire(struct wire *wire, struct inventory_sku *sku)
+{
+    WIRE_LIST(wire, sku->additional_categories, sku->additional_category_count,
+              axis_wire);
+    WIRE_LIST(wire, sku->attribute_lists, sku->attribute_list_count, axis_wire);
+    wire_require(wire, sku_has_lists(sku));
+}
 
 WIRE_INLINE void sku_row_wire(struct wire *wire, struct inventory_sku *sku)
 {
@@ -70,18 +83,22 @@ WIRE_INLINE void sku_row_wire(struct wire *wire, struct inventory_sku *sku)
     wire_u32(wire, &sku->unit_exponent);
     WIRE_LIST(wire, sku->options, sku->option_count, attribute_wire);
     WIRE_LIST(wire, sku->gtins, sku->gtin_count, wire_slice);
-    const bool more = sku->embedding.size > 0 || sku->min_shelf_life_days > 0;
+    const bool more =
+        sku->embedding.size > 0 || sku->min_shelf_life_days > 0 || sku_has_lists(sku);
     if (wire_has_tail(wire, sku->alias_count > 0 || more)) {
         WIRE_LIST(wire, sku->aliases, sku->alias_count, wire_slice);
         if (wire_has_tail(wire, more)) {
             wire_slice(wire, &sku->embedding);
         }
-        if (wire_has_tail(wire, sku->min_shelf_life_days > 0)) {
+        if (wire_has_tail(wire, sku->min_shelf_life_days > 0 || sku_has_lists(sku))) {
             wire_u32(wire, &sku->min_shelf_life_days);
-            wire_require(wire, sku->min_shelf_life_days > 0);
+            if (wire_has_tail(wire, sku_has_lists(sku))) {
+                sku_lists_wire(wire, sku);
+            }
+            wire_require(wire, sku->min_shelf_life_days > 0 || sku_has_lists(sku));
         }
-        wire_require(wire, sku->alias_count > 0 || sku->embedding.size > 0 ||
-                               sku->min_shelf_life_days > 0);
+        wire_require(wire, sku_has_lists(sku) || sku->alias_count > 0 ||
+                               sku->embedding.size > 0 || sku->min_shelf_life_days > 0);
     }
 }
 WIRE_ARENA_RECORD(struct inventory_sku, sku_row_wire, rows_sku_encode, rows_sku_decode)
@@ -112,14 +129,16 @@ static void sku_state_frame_wire(struct wire *wire, struct inventory_sku *sku)
         RELEASE = 128,
         PRICES = 256,
         SHELF_LIFE = 512,
+        LISTS = 1024,
     };
     bool prices = sku->list_prices.size + sku->price_history.size > 0;
     uint32_t number = wire_number(
         wire,
         sku->state + STATES * sku->tracking + LOTS * sku->lots +
             (sku->kit.size > 0 ? KIT : 0) + (sku->release_ms != 0 ? RELEASE : 0) +
-            (prices ? PRICES : 0) + (sku->min_shelf_life_days > 0 ? SHELF_LIFE : 0),
-        2 * SHELF_LIFE - 1);
+            (prices ? PRICES : 0) + (sku->min_shelf_life_days > 0 ? SHELF_LIFE : 0) +
+            (sku_has_lists(sku) ? LISTS : 0),
+        2 * LISTS - 1);
     WIRE_SET(wire, sku->state, number % STATES);
     WIRE_SET(wire, sku->tracking, number % LOTS / STATES);
     WIRE_SET(wire, sku->lots, number % KIT / LOTS);
@@ -134,6 +153,9 @@ static void sku_state_frame_wire(struct wire *wire, struct inventory_sku *sku)
     }
     if ((number & SHELF_LIFE) != 0) {
         wire_u32(wire, &sku->min_shelf_life_days);
+    }
+    if ((number & LISTS) != 0) {
+        sku_lists_wire(wire, sku);
     }
     if ((number & PRICES) != 0) {
         wire_slice(wire, &sku->list_prices);
@@ -221,5 +243,12 @@ void sku_fingerprint(struct buffer *out, const struct inventory_sku_upsert *comm
     }
     if (mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES)) {
         encode_bytes(out, sku->list_prices);
+    }
+    if (mask & SKU_FIELD_ADDITIONAL_CATEGORIES) {
+        FINGERPRINT_LIST(out, sku->additional_categories, sku->additional_category_count,
+                         axis_wire);
+    }
+    if (mask & SKU_FIELD_LISTS) {
+        FINGERPRINT_LIST(out, sku->attribute_lists, sku->attribute_list_count, axis_wire);
     }
 }

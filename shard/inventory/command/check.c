@@ -657,6 +657,7 @@ const char *check_field_path(enum inventory_field field)
         [INVENTORY_FIELD_QUOTE] = "quote_token",
         [INVENTORY_FIELD_QUOTE_TOTALS] = "quote_token",
         [INVENTORY_FIELD_LIST_PRICES] = "sku.list_prices",
+        [INVENTORY_FIELD_ATTRIBUTE_LISTS] = "sku.attribute_lists",
         [INVENTORY_FIELD_HOLD_ID] = "hold_id",
         [INVENTORY_FIELD_OWNER] = "owner",
         [INVENTORY_FIELD_TTL] = "ttl",

@@ -6,6 +6,7 @@
 #include "shard/inventory/geo.h"
 #include "shard/inventory/kit.h"
 #include "shard/inventory/price_book.h"
+#include "shard/inventory/sku_lists.h"
 
 enum {
     CHECK_NANOS_MAX = 999999999,
@@ -75,6 +76,26 @@ static bool check_attributes(const struct inventory_attribute *attributes, uint3
     return true;
 }
 
+/* Attribute lists have names, and category paths do not. */
+static bool check_lists(const struct inventory_axis *lists, uint32_t count, bool named)
+{
+    bool valid = count <= INVENTORY_LISTS_MAX &&
+                 sku_lists_value_count(lists, count) <= INVENTORY_LIST_VALUES_MAX;
+    for (uint32_t i = 0; valid && i < count; i++) {
+        const struct inventory_axis *list = &lists[i];
+        valid =
+            named == (list->name.size > 0) &&
+            check_utf8(list->name, INVENTORY_ID_BYTES_MAX) &&
+            (named || list->value_count > 0) &&
+            check_texts(list->values, list->value_count,
+                        named ? INVENTORY_LIST_VALUES_MAX : INVENTORY_CATEGORY_DEPTH_MAX);
+        for (uint32_t j = 0; named && j < i; j++) {
+            valid = valid && !slice_equal(lists[j].name, list->name);
+        }
+    }
+    return valid;
+}
+
 static bool check_money(const struct inventory_money *money)
 {
     if (money->currency[0] == '\0') {
@@ -111,6 +132,12 @@ static bool check_money(const struct inventory_money *money)
                "too many, named twice, or malformed")
 #define CHECK_AXES(values, field, ...)                                                   \
     CHECK_THAT(check_axes(RESOURCE), field, "too many, named twice, or malformed")
+#define CHECK_PATHS(values, field, detail, count, most)                                  \
+    CHECK_THAT(check_lists(values, RESOURCE->count, false), field,                       \
+               "up to 64 paths that are not empty, with up to 512 names in all")
+#define CHECK_LISTS(values, field, detail, count, most)                                  \
+    CHECK_THAT(check_lists(values, RESOURCE->count, true), field,                        \
+               "up to 64 lists with unique names, and up to 512 values in all")
 #define CHECK_NUMBER FIELD_SKIP
 #define CHECK_MONEY  FIELD_SKIP
 #define CHECK_BYTES  FIELD_SKIP
@@ -145,7 +172,9 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     }
     uint32_t mask = command->update_mask;
     if (!check_mask(mask, SKU_FIELDS_NONE,
-                    FIELDS_KNOWN(SKU_FIELDS) | SKU_FIELD_PRICE_ENTRIES, fault)) {
+                    FIELDS_KNOWN(SKU_FIELDS) | SKU_FIELD_PRICE_ENTRIES |
+                        SKU_FIELD_LIST_ENTRIES | SKU_FIELD_SALE,
+                    fault)) {
         return false;
     }
     CHECK_THAT((unsigned)command->sku.lots <= SKU_LOTS_SERIALS, lot_tracking,
@@ -155,6 +184,13 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     CHECK_THAT(!(mask & SKU_FIELD_PRICES) ||
                    price_entries_valid(command->sku.list_prices, false),
                list_prices, "malformed")
+    bool sale = mask & SKU_FIELD_SALE;
+    struct price_entry entry;
+    for (struct slice rest = command->sku.list_prices; price_entry_next(&rest, &entry);) {
+        sale = sale || price_entry_is_sale(&entry);
+    }
+    CHECK_THAT(!sale || fault->feature_level >= FEATURE_LEVEL_5, list_prices,
+               "needs feature level 5")
     return true;
 }
 

@@ -4,7 +4,8 @@
 #include "shard/inventory/price_book.h"
 
 enum {
-    RANK_NONE = PRICE_LISTS_MAX + 1,
+    RANK_SALE = PRICE_LISTS_MAX + 1,
+    RANK_NONE,
 };
 
 /* The tiers of one list. It is given entries in sorted order, so those of a tier are adjacent, by their start. */
@@ -75,7 +76,7 @@ static uint32_t scope_rank(const struct price_scope *scope, const char *currency
             return applies ? i : RANK_NONE;
         }
     }
-    return RANK_NONE;
+    return price_entry_is_sale(entry) ? RANK_SALE : RANK_NONE;
 }
 
 static bool rank_is_personal(const struct price_scope *scope, uint32_t rank)
@@ -112,6 +113,11 @@ static struct public_price choices_public(const struct choices *choices,
         } else {
             lowest = entry_cheaper(entry, lowest);
             sale = lowest == entry && choice->first_tier < dearest ? entry : sale;
+        }
+        if (rank == scope->list_count && choices->has[RANK_SALE]) {
+            /* The built-in sale counts as the last list, but only reduces a price. */
+            sale = choice_entry(&choices->of[RANK_SALE]);
+            lowest = entry_cheaper(lowest, sale);
         }
     }
     lowest = entry_cheaper(regular, lowest);

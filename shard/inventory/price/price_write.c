@@ -48,8 +48,8 @@ static bool entry_unchanged(const struct price_entry *a, const struct price_entr
     return a != NULL && money_equal(&a->price, &b->price) && a->end_ms == b->end_ms;
 }
 
-bool price_book_write(struct inventory_sku *sku, struct slice written, bool merges,
-                      int64_t now_ms, struct arena *arena)
+bool price_book_write(struct inventory_sku *sku, struct slice written,
+                      enum price_write replaces, int64_t now_ms, struct arena *arena)
 {
     const struct entries stored = entries_of(sku->list_prices, 0, arena);
     struct entries next = entries_of(written, stored.count, arena);
@@ -64,7 +64,9 @@ bool price_book_write(struct inventory_sku *sku, struct slice written, bool merg
             old->removes = true;
         }
     }
-    for (size_t i = 0; merges && i < stored.count; i++) {
+    for (size_t i = 0; replaces != PRICE_WRITE_ALL && i < stored.count; i++) {
+        stored.all[i].removes |=
+            replaces == PRICE_WRITE_SALE && price_entry_is_sale(&stored.all[i]);
         next.all[next.count++] = stored.all[i];
         kept += !stored.all[i].removes;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How long filters can take, so that their users can slice the work or leave the shard's loop. */
 #include "shard/inventory/query/filter.h"
+#include "shard/inventory/sku_lists.h"
 
 enum {
     COST_ENTRIES_PER_UNIT = 4,
@@ -43,8 +44,17 @@ uint64_t filter_sku_work(struct filter_cost cost, const struct inventory_sku *sk
         longest = sku->sku_id.size > longest ? sku->sku_id.size : longest;
         longest = longest_text(sku->attributes, sku->attribute_count, longest);
         longest = longest_text(sku->options, sku->option_count, longest);
+        for (uint32_t i = 0; i < sku->attribute_list_count; i++) {
+            for (uint32_t n = 0; n < sku->attribute_lists[i].value_count; n++) {
+                longest += sku->attribute_lists[i].values[n].size;
+            }
+        }
     }
     return filter_work(
-        cost, (size_t)sku->attribute_count + sku->option_count + sku->category_count,
+        cost,
+        (size_t)sku->attribute_count + sku->option_count + sku->category_count +
+            sku_lists_value_count(sku->additional_categories,
+                                  sku->additional_category_count) +
+            sku_lists_value_count(sku->attribute_lists, sku->attribute_list_count),
         longest);
 }

@@ -69,6 +69,9 @@ struct filter {
     struct filter_value value;
 };
 
+/* Digits with up to FILTER_DECIMALS_MAX decimals; false: no number that can be held. */
+bool filter_number_read(struct slice text, struct filter_number *out);
+
 /* A category's value may be a path such as "Men > Shoes" or "Men/Shoes". False if it has a single name. */
 bool filter_is_path(struct slice value);
 /* Whether the value is a path, with which these names begin. */

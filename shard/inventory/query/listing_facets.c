@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts a facet. Where the cache lacks a match's value, its row is read, and the filter's bitmap of that value
- * fills in all other SKUs that have it. */
+/* Counts a facet over the matches of a listing. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,11 +7,6 @@
 #include "shard/base/buffer.h"
 #include "shard/inventory/facet_cache.h"
 #include "shard/inventory/query/listing_private.h"
-
-enum {
-    NUMBERS_PER_WORK = 8,
-    VALUE_WORK = 10,
-};
 
 void listing_facets_reserve(struct listing_slice *slice)
 {
@@ -27,109 +21,6 @@ void listing_facets_reserve(struct listing_slice *slice)
                                                      facets->count * sizeof *grown)
                                             : grown;
     }
-}
-
-/* As a filter writes it. */
-static struct slice attribute_text(const struct inventory_attribute *all, uint32_t count,
-                                   struct slice name, struct arena *arena)
-{
-    char number[sizeof "-9223372036854775808"];
-    for (uint32_t i = 0; i < count; i++) {
-        if (!slice_equal(all[i].name, name)) {
-            continue;
-        }
-        if (all[i].kind == INVENTORY_ATTRIBUTE_TEXT) {
-            return all[i].text;
-        }
-        (void)snprintf(number, sizeof number, "%" PRId64, all[i].number);
-        return arena_slice(
-            arena, slice_from_string(all[i].kind == INVENTORY_ATTRIBUTE_NUMBER ? number
-                                     : all[i].number != 0                      ? "true"
-                                                          : "false"));
-    }
-    return (struct slice){0};
-}
-
-static void value_name(struct buffer *out, struct listing_field facet,
-                       const struct inventory_sku *sku, struct arena *arena)
-{
-    const bool path = facet.field == SKU_TERM_CATEGORY_PATH,
-               option = facet.field == SKU_TERM_OPTION;
-    const struct slice only =
-        facet.field == SKU_TERM_BRAND ? sku->brand
-        : facet.field == SKU_TERM_PRODUCT
-            ? sku->product_id
-            : attribute_text(option ? sku->options : sku->attributes,
-                             option ? sku->option_count : sku->attribute_count,
-                             facet.name, arena);
-    const struct slice *all = path ? sku->categories : &only;
-    uint32_t count = path ? sku->category_count : 1;
-    for (uint32_t i = 0; i < count; i++) {
-        bool counted = all[i].size > 0 && all[i].size <= LISTING_VALUE_BYTES_MAX;
-        if (counted) {
-            buffer_append(out, &(uint8_t){(uint8_t)(all[i].size - 1)}, 1);
-            buffer_append_slice(out, all[i]);
-        }
-    }
-}
-
-static void column_learn(struct listing_slice *slice, struct facet_column *column,
-                         uint32_t number, uint32_t *numbers)
-{
-    const struct sku_index *index = slice->inventory->index;
-    const struct listing_field facet = slice->query->facets[slice->run->page.facet_count];
-    struct inventory_sku sku;
-    struct buffer texts = {0};
-    row_scan_decode(&slice->scan, sku_index_row(index, number), &sku);
-    uint64_t term =
-        sku_term_of(slice->inventory->options.hash_seed, &sku, facet.field, facet.name);
-    uint32_t count = sku_index_numbers(index, term != 0 ? term : column->field, numbers);
-    slice->scan.work += VALUE_WORK + count / NUMBERS_PER_WORK;
-    if (term == 0) {
-        for (uint32_t each = 0, at = 0, end = sku_index_number_end(index); each < end;
-             each++) {
-            bool present = at < count && numbers[at] == each;
-            column->ids[each] = present ? column->ids[each] : (uint16_t)FACET_ABSENT;
-            at += present;
-        }
-        return;
-    }
-    value_name(&texts, facet, &sku, &slice->scan.scratch);
-    const uint16_t id = facet_column_add(column, term, buffer_slice(&texts));
-    for (uint32_t i = 0; i < count; i++) {
-        column->ids[numbers[i]] = id;
-    }
-    buffer_close(&texts);
-}
-
-/* False: it must be called again. Writes come between slices, so each call begins with the first match. */
-static bool column_complete(struct listing_slice *slice, struct facet_column *column,
-                            uint64_t work_max)
-{
-    const struct sku_index *index = slice->inventory->index;
-    struct listing_facets *facets = &slice->run->facets;
-    uint32_t *numbers = NULL;
-    bool complete = true;
-    for (uint32_t i = 0; complete && i < facets->count; i++) {
-        uint32_t number = facets->members[i].number;
-        if (column->ids[number] != FACET_UNKNOWN ||
-            sku_index_summaries(index)[number].hash == 0) {
-            continue;
-        }
-        /* A column that fills up meanwhile forgets the values that were read so far. */
-        if (facets->rows_read++ == 2 * LISTING_VALUES_MAX) {
-            slice->run->page.approximate = true;
-            break;
-        }
-        uint32_t known = column->terms.count;
-        numbers = numbers != NULL
-                      ? numbers
-                      : memory_alloc(sku_index_number_end(index) * sizeof *numbers);
-        column_learn(slice, column, number, numbers);
-        complete = slice->scan.work < work_max && column->terms.count >= known;
-    }
-    free(numbers);
-    return complete;
 }
 
 /* By the id of a value. */
@@ -189,6 +80,42 @@ static void facet_pack(struct listing_run *run, const struct facet_column *colum
     run->page.facets[run->page.facet_count++] = facet;
 }
 
+/* Counts the values of the matches that have lists or, with `products`, places them. Returns the work. */
+static uint64_t lists_tally(struct listing_run *run, const struct facet_column *column,
+                            struct value_tally *tallies, uint32_t *products)
+{
+    const uint16_t *lists = (const void *)column->lists.data;
+    if (column->lists.size == 0) {
+        return 0;
+    }
+    /* Variants mostly share their list, which then counts once. */
+    uint32_t *last_start = memory_zalloc((run->products.count + 1) * sizeof *last_start);
+    uint64_t steps = run->facets.count;
+    for (uint32_t i = 0; i < run->facets.count; i++) {
+        const struct facet_member member = run->facets.members[i];
+        const bool single = member.product >= LISTING_PRODUCTS_MAX;
+        if (column->ids[member.number] != FACET_LIST) {
+            continue;
+        }
+        const uint32_t start = column->list_starts[member.number];
+        if (single ? products != NULL : last_start[member.product] == start + 1) {
+            continue;
+        }
+        if (!single) {
+            last_start[member.product] = start + 1;
+        }
+        for (const uint16_t *id = lists + start; *id != FACET_UNKNOWN; id++, steps++) {
+            if (products == NULL) {
+                tallies[*id].counts[single]++;
+            } else {
+                products[tallies[*id].end++] = member.product;
+            }
+        }
+    }
+    free(last_start);
+    return steps / 4;
+}
+
 /* A counting sort of the products by value. */
 void listing_facets_count(struct listing_slice *slice, uint64_t work_max)
 {
@@ -201,9 +128,10 @@ void listing_facets_count(struct listing_slice *slice, uint64_t work_max)
     }
     struct facet_column *column = facet_cache_column(
         sku_index_facets(index),
-        sku_term_present(slice->inventory->options.hash_seed, facet.field, facet.name),
+        sku_term_present(slice->inventory->options.hash_seed, facet.field,
+                         facet.next_level ? slice_from_string("next") : facet.name),
         sku_index_number_end(index));
-    if (!column_complete(slice, column, work_max)) {
+    if (!listing_column_complete(slice, column, work_max)) {
         return;
     }
     const struct facet_member *members = run->facets.members;
@@ -215,6 +143,7 @@ void listing_facets_count(struct listing_slice *slice, uint64_t work_max)
         tallies[column->ids[members[i].number]]
             .counts[members[i].product >= LISTING_PRODUCTS_MAX]++;
     }
+    slice->scan.work += lists_tally(run, column, tallies, NULL);
     for (uint32_t id = 0; id < id_end; id++) {
         tallies[id].end = end;
         end += tallies[id].counts[0] +
@@ -226,7 +155,8 @@ void listing_facets_count(struct listing_slice *slice, uint64_t work_max)
         products[tally->end] = members[i].product;
         tally->end += members[i].product < LISTING_PRODUCTS_MAX;
     }
+    slice->scan.work += lists_tally(run, column, tallies, products);
     facet_pack(run, column, tallies, products, facet.next_level);
-    run->facets.rows_read = 0;
+    run->facets.values_read = 0;
     slice->scan.work += id_end + count / 2;
 }

@@ -40,6 +40,24 @@ bool listing_has_own_term(const struct filter *filter, const struct listing_fiel
     return any;
 }
 
+static bool is_category_test(const struct filter *filter)
+{
+    return filter->kind == FILTER_TEST && filter->field == FILTER_CATEGORY &&
+           (filter->compare == FILTER_EQUAL || filter->compare == FILTER_HAS);
+}
+
+bool listing_selects_category(const struct filter *filter)
+{
+    if (filter == NULL || filter->negated) {
+        return false;
+    }
+    bool selects = is_category_test(filter);
+    for (const struct filter *part = filter->parts; part != NULL; part = part->next) {
+        selects = selects || listing_selects_category(part);
+    }
+    return selects;
+}
+
 uint32_t listing_category_depth(const struct filter *filter, const struct slice *names,
                                 uint32_t count)
 {
@@ -47,9 +65,7 @@ uint32_t listing_category_depth(const struct filter *filter, const struct slice 
     if (filter == NULL || filter->negated) {
         return 0;
     }
-    const bool selects =
-        filter->kind == FILTER_TEST && filter->field == FILTER_CATEGORY &&
-        (filter->compare == FILTER_EQUAL || filter->compare == FILTER_HAS);
+    const bool selects = is_category_test(filter);
     for (uint32_t depth = 1; selects && depth <= count; depth++) {
         if (slice_equal(filter->value.text, names[depth - 1]) ||
             filter_path_begins(filter->value.text, names, depth)) {

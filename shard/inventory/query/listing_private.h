@@ -45,7 +45,7 @@ struct listing_facets {
     } * members;          /* all matches; NULL without facets */
     uint32_t count;
     uint32_t capacity;
-    uint32_t rows_read; /* for the current facet */
+    uint32_t values_read; /* for the current facet */
 };
 
 struct listing_run {
@@ -91,5 +91,10 @@ bool listing_admits(struct listing_slice *slice, uint32_t at, unsigned doubts,
 void listing_facets_reserve(struct listing_slice *slice);
 /* Adds the next facet to the page, unless the work is reached first. */
 void listing_facets_count(struct listing_slice *slice, uint64_t work_max);
+
+struct facet_column;
+/* Finds the value of each match in the facet that is being counted. False: it must be called again. */
+bool listing_column_complete(struct listing_slice *slice, struct facet_column *column,
+                             uint64_t work_max);
 
 #endif

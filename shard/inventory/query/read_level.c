@@ -265,6 +265,7 @@ static enum status read_sku_brief(const struct sku_row *row, struct arena *arena
     struct buffer brief = {0};
     TRY(rows_sku_decode(slice_of(row->document, row->document_size), arena, out));
     out->attribute_count = 0;
+    out->attribute_list_count = 0;
     out->embedding = slice_of(NULL, 0);
     rows_sku_encode(&brief, out);
     arena_rewind(arena, &mark);

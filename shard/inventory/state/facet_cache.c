@@ -10,12 +10,15 @@
 enum {
     COLUMN_VALUES_MAX = 1 << 14,
     COLUMN_BYTES_MAX = 4 << 20, /* of its values */
+    COLUMN_LIST_BYTES_MAX = 15 << 20,
 };
 
 static void column_close(struct facet_column *column)
 {
     if (column->field != 0) {
         free(column->ids);
+        free(column->list_starts);
+        buffer_close(&column->lists);
         free(column->texts);
         arena_close(&column->arena);
     }
@@ -49,14 +52,22 @@ struct facet_column *facet_cache_column(struct facet_cache *cache, uint64_t fiel
     return column;
 }
 
+bool facet_column_make_room(struct facet_column *column)
+{
+    if (column->terms.count < COLUMN_VALUES_MAX &&
+        column->arena.used_bytes <= COLUMN_BYTES_MAX &&
+        column->lists.size <= COLUMN_LIST_BYTES_MAX) {
+        return true;
+    }
+    memset(column->ids, 0, column->id_count * sizeof *column->ids);
+    column->terms = (struct hash_index){0};
+    column->lists.size = 0;
+    arena_reset(&column->arena);
+    return false;
+}
+
 uint16_t facet_column_add(struct facet_column *column, uint64_t term, struct slice texts)
 {
-    if (column->terms.count == COLUMN_VALUES_MAX ||
-        column->arena.used_bytes > COLUMN_BYTES_MAX) {
-        memset(column->ids, 0, column->id_count * sizeof *column->ids);
-        column->terms = (struct hash_index){0};
-        arena_reset(&column->arena);
-    }
     enum status status = hash_index_reserve(&column->terms, 1, &column->arena);
     ASSERT(status == STATUS_OK); /* the arena has no limit */
     uint32_t known = column->terms.count, index = hash_index_number(&column->terms, term);
@@ -83,7 +94,9 @@ uint64_t facet_cache_bytes(const struct facet_cache *cache)
     for (unsigned i = 0; cache->clock > 0 && i < FACET_COLUMNS; i++) {
         const struct facet_column *column = &cache->columns[i];
         bytes += column->id_count * sizeof *column->ids +
-                 column->text_capacity * sizeof *column->texts + column->arena.used_bytes;
+                 column->list_start_count * sizeof *column->list_starts +
+                 column->lists.capacity + column->text_capacity * sizeof *column->texts +
+                 column->arena.used_bytes;
     }
     return bytes;
 }

@@ -7,6 +7,7 @@
 #include "shard/base/arena.h"
 #include "shard/base/encode.h"
 #include "shard/base/hash.h"
+#include "shard/inventory/sku_lists.h"
 #include "shard/inventory/text/word_fold.h"
 #include "shard/inventory/words.h"
 
@@ -375,6 +376,20 @@ bool word_attributes_have(const struct word_attributes *only, uint32_t attribute
     return false;
 }
 
+/* Skips the values that the attribute's own text contains. */
+static void sku_walk_list(struct sku_walk *walk, const struct inventory_sku *sku,
+                          const struct inventory_axis *list)
+{
+    const struct inventory_attribute *own = sku_attribute_find(sku, list->name);
+    for (uint32_t i = 0; i < list->value_count; i++) {
+        const struct slice value = list->values[i];
+        if (own == NULL || own->text.size == 0 ||
+            memmem(own->text.data, own->text.size, value.data, value.size) == NULL) {
+            sku_walk_text(walk, WORD_FIELD_ATTRIBUTE, value);
+        }
+    }
+}
+
 /* The description comes last, so that a long one does not displace the others. */
 static void sku_walk_attributes(struct sku_walk *walk, const struct inventory_sku *sku,
                                 const struct word_attributes *only)
@@ -393,6 +408,12 @@ static void sku_walk_attributes(struct sku_walk *walk, const struct inventory_sk
             sku_walk_text(walk, WORD_FIELD_ATTRIBUTE, each->text);
         }
     }
+    for (uint32_t i = 0; i < sku->attribute_list_count; i++) {
+        walk->attribute = word_attribute(sku->attribute_lists[i].name);
+        if (word_attributes_have(only, walk->attribute)) {
+            sku_walk_list(walk, sku, &sku->attribute_lists[i]);
+        }
+    }
     sku_walk_text(walk, WORD_FIELD_DESCRIPTION, description);
 }
 
@@ -402,8 +423,11 @@ void sku_words_each(const struct inventory_sku *sku, const struct word_attribute
     struct sku_walk walk = {.visit = visit, .context = context};
     sku_walk_text(&walk, WORD_FIELD_NAME, sku->name);
     sku_walk_text(&walk, WORD_FIELD_LABEL, sku->brand);
-    for (uint32_t i = 0; i < sku->category_count; i++) {
-        sku_walk_text(&walk, WORD_FIELD_LABEL, sku->categories[i]);
+    for (uint32_t n = 0; n <= sku->additional_category_count; n++) {
+        const struct inventory_axis path = sku_category(sku, n);
+        for (uint32_t i = 0; i < path.value_count; i++) {
+            sku_walk_text(&walk, WORD_FIELD_LABEL, path.values[i]);
+        }
     }
     for (uint32_t i = 0; i < sku->option_count; i++) {
         if (sku->options[i].kind == INVENTORY_ATTRIBUTE_TEXT) {

@@ -55,7 +55,8 @@ static void shop_write(struct shop *shop, int64_t at_ms, struct price_entry *ent
     const struct inventory_sku before = shop->sku;
     const struct slice written = encoded(shop, entries, count);
     EXPECT(price_entries_valid(written, false));
-    EXPECT(price_book_write(&shop->sku, written, true, at_ms, &shop->arena));
+    EXPECT(
+        price_book_write(&shop->sku, written, PRICE_WRITE_ENTRIES, at_ms, &shop->arena));
     price_book_remember(&shop->sku, &before, at_ms, &shop->arena);
 }
 

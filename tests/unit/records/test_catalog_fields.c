@@ -6,6 +6,7 @@
 #include "shard/inventory/catalog_forms.h"
 #include "shard/inventory/state/rows.h"
 #include "tests/lib/test.h"
+#include "tests/unit/customer/golden.h"
 
 /* These are in read-only memory, so a writer that stores into its record crashes. */
 static const struct slice SAMPLE_TEXT = {.data = (const uint8_t *)"text", .size = 4};
@@ -19,6 +20,8 @@ static const struct inventory_location_upsert PLAIN_location = {.location.etag =
 #define SAMPLE_ID     SAMPLE_TEXT
 #define SAMPLE_BYTES  SAMPLE_TEXT
 #define SAMPLE_TEXTS  SAMPLE_TEXT
+#define SAMPLE_PATHS  SAMPLE_AXES
+#define SAMPLE_LISTS  SAMPLE_AXES
 #define SAMPLE_NUMBER 2
 #define SAMPLE_VALUE  2
 #define SAMPLE_MONEY  ((struct inventory_money){"EUR", 1, 2})
@@ -78,3 +81,18 @@ static void expect_differ(struct buffer forms[2], const char *field, const char 
 TEST_RESOURCE(sku, SKU_FIELDS)
 TEST_RESOURCE(product, PRODUCT_FIELDS)
 TEST_RESOURCE(location, LOCATION_FIELDS)
+
+TEST(catalog_fields, lists_have_golden_bytes)
+{
+    const struct inventory_axis tags = {slice_from_string("tags"), &SAMPLE_TEXT, 1};
+    struct inventory_sku sku = {.state = SKU_STATE_ACTIVE,
+                                .additional_categories = &SAMPLE_AXES,
+                                .additional_category_count = 1,
+                                .attribute_lists = &tags,
+                                .attribute_list_count = 1};
+    struct buffer bytes = {0};
+    rows_sku_encode(&bytes, &sku);
+    sku_frame_wire(WIRE_WRITER(&bytes), &sku);
+    golden_expect("golden/inventory/sku_lists_5.bin", buffer_slice(&bytes));
+    buffer_close(&bytes);
+}

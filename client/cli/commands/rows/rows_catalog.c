@@ -31,6 +31,8 @@ static const struct command rows[] = {
       {"price", "AMOUNT", "'7.90 EUR'", BIND("sku.price", bind_money)},
       {"brand", "TEXT", "brand name", BIND("sku.brand")},
       {"category", "A/B/C", "category path, root first", BIND("sku.category_path", bind_category)},
+      {"categories", "A/B;C/D", "additional categories; '' removes them", BIND("sku.additional_categories", bind_categories)},
+      {"lists", "NAME=A,B;...", "attributes with several values, such as tags; replaces all lists", BIND("sku.attribute_lists", bind_lists)},
       {"state", "STATE", "draft, active, retired", BIND_STATE("sku.state")},
       {"product", "PRODUCT", "product of which this SKU is a variant", BIND("sku.product_id")},
       {"cost", "AMOUNT", "purchase cost", BIND("sku.cost", bind_money)},
