@@ -5,6 +5,7 @@
 # timeout: 1200
 # all: only
 # ci: never, because it needs another build of the server
+# alone: because four instrumented nodes need every core, or some RPCs never meet their deadline
 # soak: yes
 # The whole API on a cluster under ThreadSanitizer.
 # shellcheck source=tests/api/rounds.bash
