@@ -68,6 +68,8 @@ def a_product_is_on_each_of_its_pages():
     assert lists("cap") == {"Material": ["Wool", "Silk, raw"]}
     load(hoodie(categories="Men > Tops", tags="Unisex"))
     assert page("category = Sale OR attributes.tags = Organic").total == 0
+    load(hoodie(tags=""))
+    assert page("product_id = hoodie AND attributes.tags:*").total == 0
     load(hoodie())
 
 
@@ -96,7 +98,7 @@ def each_import_replaces_the_sale_and_no_other_price():
         output = load(hoodie(sale))
         assert (price(), price(quantity=10)) == (one, ten), sale
         assert ("the sale cannot be read" in output) == (sale == "soon,,"), output
-    assert len(SHOP.GetSku(sku_id="hoodie-S").sku.list_prices) == 1
+    assert len(SHOP.GetSku(sku_id="hoodie-S").sku.list_prices) == 1 and page("attributes.sale_price:*").total == 0
 
 
 def a_sale_is_previewed_and_undone():
@@ -131,6 +133,19 @@ def other_files_have_lists_too():
     assert lists("mint") == {"tags": ["Herbal", "a, b"]}
     until(lambda: [item.sku_id for item in SHOP.Recommend(placement="similar", seeds=["sage"]).items if not item.reasons[0].fallback] == ["mint"])
     assert "stays one text" in load(f'sku_id,name,tags\nlong,Long,"a, {"b" * 300}"\n') and lists("long") == {}
+
+
+def variants_inherit_the_lists_of_their_product():
+    load(WOO[:-1] + ',Attribute 2 name,Attribute 2 value(s)\n6,variation,tee-S,Tee,1,1,,,,,9,,,id:5,Size,S,,\n'
+         '5,variable,tee,Tee,1,1,,,,,,Tees,,,Size,"S, M",Material,"Cotton, Wool"\n7,variation,tee-any,Tee,1,1,,,,,9,,,tee,Size,,,\n')
+    assert lists("tee-S") == {"Material": ["Cotton", "Wool"]} and lists("tee-any")["Size"] == ["S", "M"]
+    load("sku,product_online,product_type,name,price,special_price,special_price_from_date,special_price_to_date,categories,"
+         "additional_attributes,configurable_variations\ntank-S,1,simple,Tank,52,40,12/1/2020,12/31/2200,Default Category/Tanks,,\n"
+         'tank,1,configurable,Tank,52,,,,Default Category/Outlet/Summer,material=Wool|Nylon,"sku=tank-S,size=S"\n')
+    sku = SHOP.GetSku(sku_id="tank-S").sku
+    assert (sku.category_path, sku.additional_categories[0].names) == (["Tanks"], ["Outlet", "Summer"])
+    assert lists("tank-S") == {"material": ["Wool", "Nylon"]} and price("tank-S") == 40
+    assert "applies at once" in load("sku_id,catalog_sale_price\ntank-S,22\n", "--dry-run")
 
 
 def an_export_imports_whole():
@@ -196,6 +211,6 @@ def filters_and_facets_equal_a_model_across_writes_and_a_split():
 until(lambda: refusal(page, condition="brand = none") is None and page("brand = none").coverage.fraction == 1)
 for case in (a_product_is_on_each_of_its_pages, an_older_client_keeps_the_lists_unless_it_changes_their_text,
              each_import_replaces_the_sale_and_no_other_price, a_sale_is_previewed_and_undone,
-             rules_and_promotions_see_every_value, other_files_have_lists_too, an_export_imports_whole,
-             filters_and_facets_equal_a_model_across_writes_and_a_split):
+             rules_and_promotions_see_every_value, other_files_have_lists_too, variants_inherit_the_lists_of_their_product,
+             an_export_imports_whole, filters_and_facets_equal_a_model_across_writes_and_a_split):
     run(case)

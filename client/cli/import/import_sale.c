@@ -29,8 +29,9 @@ const char *import_sale_entry(const struct souk_import_row *record)
 static bool sale_period(struct row *row, struct souk_import_list_price *sale)
 {
     const char *end = row_value(row, "catalog_sale_end");
-    if (!row_time(row, "catalog_sale_start", &sale->start_time_ms) ||
-        !row_time(row, "catalog_sale_end", &sale->end_time_ms)) {
+    /* Either date may settle whether the day or the month comes first. */
+    const bool starts = row_time(row, "catalog_sale_start", &sale->start_time_ms);
+    if (!row_time(row, "catalog_sale_end", &sale->end_time_ms) || !starts) {
         return false;
     }
     if (end != NULL && strchr(end, ':') == NULL &&
@@ -63,12 +64,36 @@ static bool sale_read(struct import_rules *rules, struct row *row,
     return sale_period(row, sale);
 }
 
+static bool amount_less(const struct souk_money *a, const struct souk_money *b)
+{
+    return a->units < b->units || (a->units == b->units && a->nanos < b->nanos);
+}
+
+static void sale_warn(struct row *row, const struct souk_money *regular,
+                      const struct souk_import_list_price *sale)
+{
+    if (sale->price.units <= 0 && sale->price.nanos <= 0) {
+        row_warn(row, "a sale price of 0 or less is read as no sale");
+    } else if (regular->currency[0] != '\0' && amount_less(regular, &sale->price)) {
+        row_warn(row, "the sale price is above the price, so it has no effect");
+    } else if (sale->start_time_ms == 0 &&
+               !mapping_feeds(row->mapping, "catalog_sale_start")) {
+        row_warn(row, "the sale has no catalog_sale_start, so it applies at once and "
+                      "replaces any scheduled sale");
+    }
+}
+
 void import_sale(struct import_rules *rules, struct row *row,
                  struct souk_import_row *record)
 {
     struct souk_import_list_price sale = {.price_list = PRICE_LIST_SALE};
     const bool given = row_value(row, "catalog_sale_price") != NULL;
     if (row->bad || !row_has_column(row, "catalog_sale_price")) {
+        if (row_value(row, "catalog_sale_start") != NULL ||
+            row_value(row, "catalog_sale_end") != NULL) {
+            row_warn(row, "a sale is replaced whole, so its dates are not imported "
+                          "without its price");
+        }
         return;
     }
     if (rules->feature_level < FEATURE_LEVEL_5) {
@@ -86,8 +111,8 @@ void import_sale(struct import_rules *rules, struct row *row,
         return;
     }
     const bool positive = sale.price.units > 0 || sale.price.nanos > 0;
-    if (given && !positive) {
-        row_warn(row, "a sale price of 0 is read as no sale");
+    if (given) {
+        sale_warn(row, &record->record.sku.price, &sale);
     }
     import_mask_add(row, record, sale_path,
                     positive ? json_pack("[o]", change_price(&sale)) : NULL);

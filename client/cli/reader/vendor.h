@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
  * The export formats of shop systems. Each is a row of the table in vendor_table.c: the
- * columns that identify it, its column mapping, and for some a function in vendor_rows.c for
+ * columns that identify it, its column mapping, and for some a function for
  * what a mapping cannot say.
  */
 #ifndef SOUK_CLIENT_CLI_VENDOR_H
@@ -52,8 +52,8 @@ void vendor_check_language(const struct mapping *mapping, struct row *row);
 void vendor_woocommerce_consult(struct mapping *mapping);
 
 /* Splits the row's category. Commas separate paths and `down` their levels; a backslash escapes either.
- * `root`, which may be NULL, is a first level to leave out. */
-void vendor_category(struct row *row, char down, const char *root);
+ * `root`, which may be NULL, is a first level to leave out. The paths in `inherited` are only additional. */
+void vendor_category(struct row *row, char down, const char *root, const char *inherited);
 
 void vendor_parents_init(struct vendor_parents *parents);
 void vendor_parents_close(struct vendor_parents *parents);

@@ -35,12 +35,12 @@ static bool vendor_path_implied(const json_t *paths, size_t index)
     return false;
 }
 
-/* The deepest path is the primary category. */
-static void vendor_set_categories(struct row *row, const json_t *paths)
+/* The deepest of the first `own` paths is the primary category. */
+static void vendor_set_categories(struct row *row, const json_t *paths, size_t own)
 {
     json_t *others = json_array();
     size_t best = 0;
-    for (size_t i = 1; i < json_array_size(paths); i++) {
+    for (size_t i = 1; i < own; i++) {
         best = json_array_size(json_array_get(paths, i)) >
                        json_array_size(json_array_get(paths, best))
                    ? i
@@ -60,15 +60,12 @@ static void vendor_set_categories(struct row *row, const json_t *paths)
     json_decref(others);
 }
 
-void vendor_category(struct row *row, char down, const char *root)
+static void vendor_add_paths(struct row *row, const char *text, char down,
+                             const char *root, json_t *paths)
 {
-    const char *text = row_value(row, "category");
     json_t *path = NULL;
     char *name, *to;
-    if (text == NULL) {
-        return;
-    }
-    json_t *paths = json_array();
+
     name = to = arena_alloc(row->scratch, strlen(text) + 1);
     for (bool more = true; more; more = *text++ != '\0') {
         bool escaped = text[0] == '\\' && (text[1] == ',' || text[1] == down);
@@ -91,6 +88,18 @@ void vendor_category(struct row *row, char down, const char *root)
             path = NULL;
         }
     }
-    vendor_set_categories(row, paths);
+}
+
+void vendor_category(struct row *row, char down, const char *root, const char *inherited)
+{
+    const char *text = row_value(row, "category");
+    if (text == NULL) {
+        return;
+    }
+    json_t *paths = json_array();
+    vendor_add_paths(row, text, down, root, paths);
+    const size_t own = json_array_size(paths);
+    vendor_add_paths(row, inherited, down, root, paths);
+    vendor_set_categories(row, paths, own);
     json_decref(paths);
 }

@@ -102,7 +102,7 @@ static const struct vendor vendors[] = {
                MAP("attributes.size", "size"), MAP("attributes.description", "description|short_description"),
                MAP("attributes.short_description", "short_description")},
      .consulted = "store_view_code|product_type|additional_attributes|configurable_variations",
-     .inherited = "categories|description|short_description|base_image",
+     .inherited = "categories|description|short_description|base_image|additional_attributes",
      .list_separator = '|', .adjust = vendor_magento_sku},
     {.name = "Magento catalogue", .kind = "stock",
      .signature = {"sku", "attribute_set_code|store_view_code|product_online"},
