@@ -72,7 +72,10 @@ void wire_customer_context(struct wire *wire, struct customer_context *context)
     if (wire_bool_extended(wire, &context->known, context->persona.size > 0)) {
         wire_slice(wire, &context->persona);
     }
-    wire_bool(wire, &context->personalization_withdrawn);
+    if (wire_bool_extended(wire, &context->personalization_withdrawn,
+                           context->returned_count > 0)) {
+        wire_u32(wire, &context->returned_count);
+    }
     wire_fixed(wire, &context->session_hash);
     WIRE_LIST(wire, context->clicks, context->click_count, wire_fixed);
     wire_i64(wire, &context->end_ms);

@@ -109,20 +109,19 @@ enum status candidates_add_untried(struct stage_candidates *candidates, uint32_t
     return STATUS_OK;
 }
 
-/* The shards have chosen the most relevant variant. After a query, or if it is the newest, only its size may change. */
+/* The shards have chosen the most relevant variant. After a query, or in a sorted page, only its size may change. */
 static struct variant_query listed_variants(const struct stage_candidates *self,
                                             const struct recommend_plan *plan,
                                             uint64_t sku_hash)
 {
-    uint32_t place = 0;
-    (void)hash_index_find(&self->listing->places, sku_hash, &place);
-    const struct listing_match *match = &self->listing->found[place];
+    const struct listing_match *match = listing_match_of(self->listing, sku_hash);
     const uint32_t relevance = (uint32_t)match->detail;
     const bool resizes = self->seeds->pooling->choice.size_count > 0 &&
                          relevance_grade(relevance) != GRADE_ID &&
                          !relevance_is_partial(relevance);
-    if (match->group == sku_hash || listing_is_by_price(plan->listing.order) ||
-        (plan->query.size > 0 && !resizes)) {
+    if (match->group == sku_hash ||
+        ((listing_is_by_price(plan->listing.order) || plan->query.size > 0) &&
+         !resizes)) {
         return (struct variant_query){0};
     }
     return (struct variant_query){match->group, .listed = sku_hash,

@@ -40,6 +40,39 @@ static uint32_t collect_seen(const struct stage_exclusions *self,
     return count;
 }
 
+static bool sibling_was_kept(const struct stage_pooling *pooling, uint64_t returned)
+{
+    const struct variant_query query = {.product = pooling_item(pooling, returned)};
+    const struct variant_order bought = variants_in_order(&pooling->choice, &query);
+    bool kept = false;
+    for (uint32_t i = 0; bought.restricted && i < bought.skus.count; i++) {
+        kept = kept || !hash_list_has(pooling->history->dismissed, bought.skus.hashes[i]);
+    }
+    return kept;
+}
+
+/* Sets `exchanged`, and returns the rest of what was dismissed or returned. */
+static struct hash_list exclusions_split_dismissed(struct stage_exclusions *self,
+                                                   const struct recommend_plan *plan)
+{
+    const struct stage_pooling *pooling = self->seeds->pooling;
+    const struct hash_list all = self->history->dismissed;
+    if (self->history->returned_count == 0 || !plan->by_product ||
+        !pooling->choice.repeats_exactly || plan->given_count > 0) {
+        return all;
+    }
+    uint64_t *hashes =
+        arena_alloc(pooling->choice.arena, (all.count + 1) * sizeof *hashes);
+    uint32_t rest = 0, first_exchanged = all.count;
+    for (uint32_t i = 0; i < all.count; i++) {
+        const bool exchanged =
+            i < self->history->returned_count && sibling_was_kept(pooling, all.hashes[i]);
+        hashes[exchanged ? --first_exchanged : rest++] = all.hashes[i];
+    }
+    self->exchanged = (struct hash_list){hashes + rest, all.count - rest};
+    return (struct hash_list){hashes, rest};
+}
+
 static enum status exclusions_start(void *stage, struct stage_env *env)
 {
     struct stage_exclusions *self = stage;
@@ -47,7 +80,7 @@ static enum status exclusions_start(void *stage, struct stage_env *env)
     const struct hash_list lists[] = {
         {plan->excluded, plan->is_search ? 0 : plan->excluded_count},
         stage_page_skus(plan),
-        self->history->dismissed,
+        exclusions_split_dismissed(self, plan),
         self->history->purchased};
     uint32_t placement = plan->placement->exclusions;
     uint64_t *hashes = exclusions_alloc(self, env);

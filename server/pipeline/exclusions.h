@@ -12,6 +12,8 @@ struct stage_exclusions {
 
     struct hash_list skus;  /* sorted */
     struct hash_list items; /* theirs, sorted */
+    /* Returned variants of products of which the shopper kept another. They do not exclude their product. */
+    struct hash_list exchanged;
 };
 
 /* The SKUs that only the placement excludes, newest first. They are shown if nothing else can be. */

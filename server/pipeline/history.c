@@ -79,6 +79,7 @@ static enum status take_customer(struct stage_history *self, const struct stage_
         return STATUS_OK;
     }
     self->dismissed = dismissed_of(plan, customer);
+    self->returned_count = customer->returned_count;
     self->consented = actions != NULL ? *actions : (struct customer_actions){0};
     if (plan->exclude_purchased && actions != NULL) {
         TRY(take_purchased(self, env->arena, actions));

@@ -35,6 +35,7 @@ struct stage_history {
     struct customer_actions
         consented; /* all that were read, even if no source uses them */
     struct hash_list dismissed;
+    uint32_t returned_count;    /* as in struct customer_context */
     struct hash_list purchased; /* sorted; only with plan.exclude_purchased */
     const struct facts *facts;  /* NULL, or with a digest: incomplete */
     struct impression_list impressions;

@@ -272,6 +272,14 @@ static enum status listing_resume(void *stage, struct stage_env *env)
     return listing_index(self, env);
 }
 
+const struct listing_match *listing_match_of(const struct stage_listing *listing,
+                                             uint64_t sku_hash)
+{
+    uint32_t place = 0;
+    return hash_index_find(&listing->places, sku_hash, &place) ? &listing->found[place]
+                                                               : NULL;
+}
+
 bool listing_is_partial(const struct stage_listing *listing, uint64_t sku_hash)
 {
     uint32_t relevance;

@@ -48,4 +48,8 @@ bool listing_is_partial(const struct stage_listing *listing, uint64_t sku_hash);
 
 uint32_t listing_kit_count(const struct listing_replies *replies);
 
+/* Returns NULL if the SKU is not in `found`. */
+const struct listing_match *listing_match_of(const struct stage_listing *listing,
+                                             uint64_t sku_hash);
+
 #endif

@@ -18,17 +18,40 @@ static uint64_t match_work(const struct stage_match *self, uint32_t index)
                : 0;
 }
 
-static bool match_offer(const struct stage_targeting *targeting,
-                        const struct filter *filter, const struct stock_item *item,
-                        struct visit *visit)
+static struct inventory_money offered_price(const struct stage_targeting *targeting,
+                                            const struct stock_item *item,
+                                            struct visit *visit)
 {
     const struct priced_item priced = {.sku = item->sku,
                                        .available = item->stock->available,
                                        .expire_ms = item->stock->expire_ms};
     const struct offer offer =
         promotions_best(targeting->promotions, &targeting->offers, visit, &priced);
-    const struct inventory_money price = offer_price(&offer, item->sku);
-    return offer_filter_match(filter, item->sku, &price);
+    return offer_price(&offer, item->sku);
+}
+
+/* Another size must deserve the place of the listed variant: by its words and, in a page by price, by its price. */
+static bool match_request(const struct stage_match *self,
+                          const struct recommend_plan *plan,
+                          const struct stock_item *item, struct visit *visit)
+{
+    const struct stage_listing *listing = self->stock->candidates->listing;
+    const uint64_t listed = item->candidate.variants.listed;
+    const bool resized = listed != 0 && listed != item->sku_hash;
+    const bool by_price = resized && listing_is_by_price(plan->listing.order);
+    if (plan->offer_filter != NULL || by_price) {
+        const struct inventory_money price = offered_price(self->targeting, item, visit);
+        const struct listing_match *match = listing_match_of(listing, listed);
+        if (!offer_filter_match(plan->offer_filter, item->sku, &price) ||
+            (by_price &&
+             (match == NULL || !listing_match_costs(&listing->query, match, &price)))) {
+            return false;
+        }
+    }
+    if (hash_index_find(&listing->relevances, item->sku_hash, NULL)) {
+        return !resized || !listing_is_partial(listing, item->sku_hash);
+    }
+    return plan->filter == NULL || plan->filter(plan->filter_context, item->sku);
 }
 
 static enum status match_item(const struct stage_match *self, const struct stage_env *env,
@@ -37,14 +60,11 @@ static enum status match_item(const struct stage_match *self, const struct stage
 {
     const struct recommend_plan *plan = env->plan;
     uint16_t rules[RULES_MAX];
-    out->passes = item->sku->state == SKU_STATE_ACTIVE && item->sellable &&
-                  preferences_allow(self->preferences, item->sku) &&
-                  (plan->offer_filter == NULL ||
-                   match_offer(self->targeting, plan->offer_filter, item, visit)) &&
-                  (plan->filter == NULL ||
-                   hash_index_find(&self->stock->candidates->listing->relevances,
-                                   item->sku_hash, NULL) ||
-                   plan->filter(plan->filter_context, item->sku));
+    out->passes =
+        item->sku->state == SKU_STATE_ACTIVE && item->sellable &&
+        preferences_allow(self->preferences, item->sku) &&
+        !hash_list_has(self->stock->candidates->exclusions->exchanged, item->sku_hash) &&
+        match_request(self, plan, item, visit);
     /* Given items are shown even if they do not pass. */
     if (self->preferences->count > 0 && (out->passes || plan->given_count > 0)) {
         out->favours = preferences_favouring(self->preferences, item->sku, out->passes);

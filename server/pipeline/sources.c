@@ -98,6 +98,24 @@ static enum status rank_content(const struct sources_input *in, bool words,
     return STATUS_OK;
 }
 
+/* Whether the product comes in sizes, and the shopper first bought it within the last week. */
+static bool is_recent_sized_purchase(const struct sources_input *in, uint64_t product)
+{
+    const int64_t since_ms = in->env->wall_ms - INT64_C(7) * 24 * 60 * 60 * 1000;
+    const struct stage_pooling *pooling = in->seeds->pooling;
+    for (uint32_t i = 0; i < in->history->action_count; i++) {
+        const struct histories_action *action = &in->history->actions[i];
+        struct variant variant;
+        if (action->sku_hash == product && action->kind == CUSTOMER_EVENT_PURCHASE) {
+            return action->at_ms > since_ms &&
+                   product_map_variant(pooling->choice.products,
+                                       pooling->history->actions[i].sku_hash, &variant) &&
+                   variant.traits[0] != 0;
+        }
+    }
+    return false;
+}
+
 static enum status rank_buy_again(const struct sources_input *in,
                                   const struct personal_history *history,
                                   const struct recommend_rank_options *options,
@@ -114,7 +132,18 @@ static enum status rank_buy_again(const struct sources_input *in,
         .due_percent = from->due_percent,
         .popular_percent = from->popular_percent,
         .popular = degrees(in, RECOMMEND_DEGREES_CUSTOMERS)};
-    return personal_buy_again(history, &again, in->arena, out);
+    TRY(personal_buy_again(history, &again, in->arena, out));
+    /* A shop whose customers reorder coffee must not lead with the dress of this morning. */
+    if (in->env->plan->placement->adaptive && in->env->plan->by_product) {
+        uint32_t kept = 0;
+        for (uint32_t i = 0; i < out->item_count; i++) {
+            if (!is_recent_sized_purchase(in, out->items[i].sku_hash)) {
+                recommend_item_copy(&out->items[kept++], &out->items[i]);
+            }
+        }
+        out->item_count = kept;
+    }
+    return STATUS_OK;
 }
 
 struct trending_query sources_trending_query(const struct stage_env *env, bool local,

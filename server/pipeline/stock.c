@@ -157,9 +157,16 @@ static bool stock_is_optional(const struct stage_stock *self,
                               const struct recommend_plan *plan,
                               const struct stock_item *item)
 {
-    return plan->stock == RECOMMEND_STOCK_NONE || MUTANT(stock_unchecked) ||
-           (plan->listing.sold_out_last &&
-            hash_index_find(&self->candidates->index, item->sku_hash, NULL));
+    if (plan->stock == RECOMMEND_STOCK_NONE || MUTANT(stock_unchecked)) {
+        return true;
+    }
+    if (!plan->listing.sold_out_last) {
+        return false;
+    }
+    const struct listing_match *listed =
+        listing_match_of(self->candidates->listing, item->candidate.variants.listed);
+    return hash_index_find(&self->candidates->index, item->sku_hash, NULL) ||
+           (listed != NULL && (listed->rank & LISTING_RANK_IN_STOCK) == 0);
 }
 
 static enum status stock_reply(void *stage, struct stage_env *env,

@@ -237,6 +237,8 @@ struct customer_context {
      * either), or returned with no unit kept. */
     const uint64_t *dismissed;
     uint32_t dismissed_count;
+    uint32_t
+        returned_count; /* level 5: so many of them, from the first on, were only returned */
     struct slice persona; /* level 2, and empty for most: persona_context.h */
 };
 struct customer_context_query {

@@ -69,14 +69,17 @@ static void context_returned(const struct customer_row *row,
     if (items == NULL) {
         return;
     }
-    count = session_cut_returned(cut, row->events, row->event_kept, items);
-    for (uint32_t i = 0, returned = count; i < context->dismissed_count; i++) {
-        if (!dismissed_has(items, returned, context->dismissed[i])) {
-            items[count++] = context->dismissed[i];
+    returns = session_cut_returned(cut, row->events, row->event_kept, items);
+    for (uint32_t i = 0; i < returns; i++) {
+        if (!dismissed_has(context->dismissed, count, items[i])) {
+            items[context->returned_count++] = items[i];
         }
     }
+    for (uint32_t i = 0; i < count; i++) {
+        items[context->returned_count + i] = context->dismissed[i];
+    }
     context->dismissed = items;
-    context->dismissed_count = count;
+    context->dismissed_count += context->returned_count;
 }
 
 static void context_clicks(const struct customer_row *row, const struct session_cut *cut,

@@ -281,4 +281,9 @@ MUST_USE enum status inventory_list(const struct inventory *inventory,
 /* Whether the filter asks for a category. */
 bool listing_selects_category(const struct filter *filter);
 
+/* Whether a match of a query by price was ranked at this one. */
+bool listing_match_costs(const struct listing_query *query,
+                         const struct listing_match *match,
+                         const struct inventory_money *price);
+
 #endif

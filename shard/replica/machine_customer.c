@@ -491,6 +491,9 @@ static void customer_machine_read(const struct machine *machine,
         break;
     case REPLICA_QUERY_CONTEXT:
         out->status = customer_machine_context(customer, about, bounded_ms, arena, out);
+        if (read->feature_level < FEATURE_LEVEL_5) {
+            out->context.returned_count = 0; /* older nodes cannot read it */
+        }
         break;
     case REPLICA_QUERY_HISTORY:
         out->status = customer_history(customer->shard, about->customer, about->before,

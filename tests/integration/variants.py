@@ -183,6 +183,43 @@ def a_return_undoes_only_its_own_size():
             assert (shown(node, placement="also-bought", seeds=["wrap"], count=1) == [("socks-2", 1)]) == kept
 
 
+def a_size_in_the_query_beats_the_sizes_that_she_bought():
+    record("petite", "maxi-XS", "midi-S")
+    assert sorted(ids(query="dress xl", customer_id="petite", count=3)) == ["maxi-XL", "midi-XL", "wrap-XL"]
+
+
+def a_sorted_page_has_her_size_at_the_listed_price():
+    for product, units in ("coat", 30), ("cape", 20), ("vest", 10):
+        put_sizes(product, brand="sorted", price={"currency": "EUR", "units": units})
+    write("UpsertSku", sku={"sku_id": "cape-L", "price": {"currency": "EUR", "units": 40}}, update_mask={"paths": ["price"]})
+    for size in SIZES:
+        write("SetStock", sku_id=f"vest-{size}", location_id="depot", on_hand=0)
+    record("caped", "cape-S")
+    settle()
+    request = {"placement": "search", "filter": "brand = sorted", "customer_id": "anna", "sold_out_last": True}
+    assert ids(sort="price", **request) == ["cape-S", "coat-L", "vest-L"]
+    assert ids(sort="-price", **request) == ["cape-L", "coat-L", "vest-L"]
+
+
+def buy_again_has_the_size_that_she_kept():
+    record("fitter", "midi-M", "midi-L")
+    record("fitter", "midi-L", kind="RETURN", age_s=3600)
+    request = {"placement": "buy-again", "customer_id": "fitter", "filter": "product_id = midi"}
+    found = ids(**request)
+    assert found[0] == "midi-M" and "midi-L" not in found, found
+    record("fitter", "midi-L", kind="DISMISS", age_s=1800)
+    assert ids(**request) == []
+
+
+def for_you_waits_before_it_repeats_a_dress():
+    for number in range(60):
+        for days in 30, 20, 10:
+            record(f"regular-{number}", "coat-M", age_s=days * 86400)
+    settle()
+    assert ids(placement="for-you", customer_id="regular-0", count=1) == ["coat-M"]
+    assert ids(placement="for-you", customer_id="anna", count=1) in (["midi-L"], ["wrap-L"])
+
+
 def likely_buyers_follow_the_product():
     put_sizes("skis")
     put("wax")
@@ -238,3 +275,7 @@ else:
     for case in READS:
         case()
     print("ok - the results are the same after", os.environ["SOUK_STEP"])
+if os.environ["SOUK_STEP"] == "restarts":  # these change the results above
+    for case in (a_size_in_the_query_beats_the_sizes_that_she_bought, a_sorted_page_has_her_size_at_the_listed_price,
+                 buy_again_has_the_size_that_she_kept, for_you_waits_before_it_repeats_a_dress):
+        run(case)

@@ -127,11 +127,25 @@ static int64_t price_rank(enum listing_order order, int64_t end,
 }
 
 /* Without `marks_weak`, the ranks must equal those of shards at level 4. */
+static int64_t sorted_value_end(const struct listing_query *query)
+{
+    return INT64_C(1) << (query->ranking.marks_weak ? 58 : 61);
+}
+
+bool listing_match_costs(const struct listing_query *query,
+                         const struct listing_match *match,
+                         const struct inventory_money *price)
+{
+    const int64_t end = sorted_value_end(query);
+    return match->rank % (uint64_t)(2 * end) ==
+           (uint64_t)price_rank(query->order, end, price);
+}
+
 static uint64_t sorted_rank(const struct listing_slice *slice, uint32_t number,
                             uint32_t relevance, const struct inventory_money *price)
 {
     const struct listing_query *query = slice->query;
-    const int64_t end = INT64_C(1) << (query->ranking.marks_weak ? 58 : 61);
+    const int64_t end = sorted_value_end(query);
     const uint32_t strongest = 1 + (query->ranking.marks_weak ? WEAKNESS_MAX : 0);
     const int64_t strength =
         relevance_grade(relevance) > GRADE_SOME_WORDS
