@@ -409,7 +409,8 @@ void vendor_google_sku(struct vendor_parents *parents, struct row *row)
          row_has_column(row, "product_id") && i < sizeof axes / sizeof axes[0]; i++) {
         vendor_add(row, true, axes[i][0], vendor_cell(row, axes[i][1]));
     }
-    const char *comma = strchr(vendor_cell(row, "product_type"), ',');
+    const char *below = strchr(vendor_cell(row, "product_type"), '>'),
+               *comma = below != NULL ? strchr(below, ',') : NULL;
     if (comma != NULL && strchr(comma, '>') != NULL) {
         row_warn(row, "product_type is read as one path, although it has a comma; put "
                       "further paths in a column additional_categories");

@@ -11,7 +11,7 @@
 static void show_record(struct row *row, FILE *out)
 {
     struct import_rules rules = {.kind = import_kind_of(row->schema->kind),
-                                 .feature_level = FEATURE_LEVEL_2,
+                                 .feature_level = FEATURE_LEVEL_NEWEST,
                                  .currency = "EUR"};
     struct souk_import_row record;
     json_t *shown;
