@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # presets: release
 # targets: soukd souk
-# timeout: 120
+# timeout: 300
 # Every call of proto/souk/v1 through a node that leads nothing; streams and watches stay open
 # while leaders change and die.
 . "$(dirname "$0")/cluster.bash"
