@@ -6,6 +6,7 @@
 #ifndef SOUK_SHARD_INVENTORY_FACET_CACHE_H
 #define SOUK_SHARD_INVENTORY_FACET_CACHE_H
 
+#include "shard/base/buffer.h"
 #include "shard/base/hash_index.h"
 
 enum {
