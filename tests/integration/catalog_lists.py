@@ -65,6 +65,7 @@ def a_product_is_on_each_of_its_pages():
     assert facets(page("category = Men", facets=["attributes.tags", "category.next"])) == [
         {"Unisex": 2, "Organic": 1}, {"Men > Tops": 1, "Men > Hats": 1}]
     assert page("", query="women hoodie", all_words=True, attributes=["tags"]).items[0].attribute_lists[0].values == ["Organic", "Unisex"]
+    assert "Women > Tops, Sale" in souk("sku", "get", "hoodie-S")
     assert lists("cap") == {"Material": ["Wool", "Silk, raw"]}
     load(hoodie(categories="Men > Tops", tags="Unisex"))
     assert page("category = Sale OR attributes.tags = Organic").total == 0

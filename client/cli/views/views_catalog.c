@@ -4,6 +4,7 @@
 
 #include "client/cli/formats/sku_lists.h"
 #include "client/cli/views/views.h"
+#include "shard/base/buffer.h"
 
 /* A list of messages with a name, as one object. The value is the first of `fields` that a
  * message has. */
@@ -42,11 +43,26 @@ void format_lists(const struct view_cell *cell)
     }
 }
 
+/* A table would join both names and paths with commas. */
 static void format_categories(const struct view_cell *cell)
 {
-    if (json_array_size(cell->value) > 0) {
-        view_set(cell, category_paths_format(cell->value));
+    if (json_array_size(cell->value) == 0) {
+        return;
     }
+    json_t *paths = category_paths_format(cell->value);
+    for (size_t i = 0; cell->output->format == OUTPUT_TABLE && i < json_array_size(paths);
+         i++) {
+        const json_t *names = json_array_get(paths, i);
+        struct buffer path = {0};
+        for (size_t n = 0; n < json_array_size(names); n++) {
+            buffer_append_slice(&path, slice_from_string(n > 0 ? " > " : ""));
+            buffer_append_slice(
+                &path, slice_from_string(json_string_value(json_array_get(names, n))));
+        }
+        json_array_set_new(paths, i, json_stringn((const char *)path.data, path.size));
+        buffer_close(&path);
+    }
+    view_set(cell, paths);
 }
 
 /* A table shows only the length. */
