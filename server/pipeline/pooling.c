@@ -2,7 +2,7 @@
 #include "server/pipeline/pooling.h"
 
 enum {
-    POOLING_REACH_FACTOR_MAX = 8,
+    POOLING_REACH_FACTOR_MAX = 5,
 };
 
 uint64_t pooling_generation(const struct recommend_tables *tables,

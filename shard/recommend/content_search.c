@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/hash_index.h"
 #include "shard/base/memory.h"
@@ -20,6 +21,7 @@ enum {
     RARE_TOKENS_ALIKE = 2,
     SKU_PREFETCH_BYTES = 256,
     CACHE_LINE_BYTES = 64,
+    NUMBERS_PREFETCHED = 24,
     SLICE_WORK = 32768, /* in tokens that are found in the cache */
     MISS_WORK = 12,     /* of one that is not */
 };
@@ -374,13 +376,21 @@ static void content_prepare(struct content_search *search)
     }
 }
 
-/* The seed's token, if it tells something and is rare enough to bring candidates. */
+/* The seed's token, if it tells something, is rare enough to bring candidates, and no earlier seed has it. */
 static const struct content_token *seed_token(const struct content_index *index,
                                               const struct content_search *search,
                                               uint32_t s, uint32_t i)
 {
-    const struct content_token *token =
-        content_token_find(index, search->query->seeds[s].tokens[i]);
+    const struct content_seed *seeds = search->query->seeds;
+    const uint64_t hash = seeds[s].tokens[i];
+    for (uint32_t left = search->seed_filter[hash % SEED_FILTER_SIZE] & ((1U << s) - 1);
+         left != 0; left &= left - 1) {
+        const struct content_seed *earlier = &seeds[__builtin_ctz(left)];
+        if (sku_set_has(&(struct sku_set){earlier->tokens, earlier->token_count}, hash)) {
+            return NULL;
+        }
+    }
+    const struct content_token *token = content_token_find(index, hash);
     return token == NULL || search->seed_squares[s][i] == 0 ||
                    degree_table_items(search->degrees, token->node.hash) >
                        search->query->reach
@@ -401,20 +411,49 @@ static size_t content_candidates_max(const struct content_index *index,
     return most < content_count(index) ? most : content_count(index);
 }
 
-/* Whether a variant that scores the same has been seen. `seen` has no room unless the search is by product. */
-static bool sku_is_repeat(const struct content_index *index, struct hash_index *seen,
-                          uint64_t number)
+/* The fingerprints that a search by product has met. There are far fewer than SKUs, so the index grows on demand. */
+struct seen_variants {
+    struct arena *arena; /* has no limit; NULL unless the search is by product */
+    struct hash_index index;
+    uint64_t last;
+};
+
+/* Whether a variant that scores the same has been seen. */
+static inline bool sku_is_repeat(const struct content_index *index,
+                                 struct seen_variants *seen, uint64_t number)
 {
-    const uint32_t known = seen->count;
-    return seen->capacity > 0 && index->fingerprints != NULL &&
-           index->fingerprints[number] != 0 &&
-           hash_index_number(seen, index->fingerprints[number]) < known;
+    const uint64_t fingerprint = seen->arena != NULL && index->fingerprints != NULL
+                                     ? index->fingerprints[number]
+                                     : 0;
+    const uint32_t known = seen->index.count;
+    if (fingerprint == 0 || fingerprint == seen->last) {
+        return fingerprint != 0;
+    }
+    if (2 * known == seen->index.capacity) {
+        const enum status status =
+            hash_index_reserve(&seen->index, known > 0 ? 3 * known : 512, seen->arena);
+        ASSERT(status == STATUS_OK);
+    }
+    seen->last = fingerprint;
+    return hash_index_number(&seen->index, fingerprint) < known;
+}
+
+__attribute__((always_inline)) static inline void
+number_prefetch(const struct content_index *index, const struct content_query *query,
+                uint32_t number)
+{
+    if (query->by_product && index->fingerprints != NULL) {
+        memory_prefetch(&index->fingerprints[number]);
+    }
+    if (query->from_ms != 0 && index->dates_ms != NULL) {
+        memory_prefetch(&index->dates_ms[number]);
+    }
 }
 
 /* SKUs that share a token that tells something, each once: marks and hashes. */
 static uint32_t content_candidates(const struct content_index *index,
                                    const struct content_search *search, uint8_t *marks,
-                                   struct hash_index *seen, uint64_t *out_hashes)
+                                   struct seen_variants *seen, uint64_t *out_hashes)
 {
     uint32_t count = 0;
     for (uint32_t s = 0; s < search->query->seed_count; s++) {
@@ -425,6 +464,10 @@ static uint32_t content_candidates(const struct content_index *index,
             }
             const uint32_t *numbers = content_token_numbers(token);
             for (size_t n = 0; n < token->count; n++) {
+                if (n + NUMBERS_PREFETCHED < token->count) {
+                    number_prefetch(index, search->query,
+                                    numbers[n + NUMBERS_PREFETCHED]);
+                }
                 uint32_t number = numbers[n];
                 uint8_t bit = (uint8_t)(1u << (number & 7));
                 out_hashes[count] = number;
@@ -457,8 +500,7 @@ struct content_scan {
     struct best_item *best;
     uint32_t count;
     struct recommend_partial partial;
-    /* Of a search by product. */
-    struct hash_index seen;
+    struct seen_variants seen;
 };
 
 static enum status content_answer_begin(const struct content_query *query,
@@ -499,9 +541,7 @@ static enum status content_scan_begin(const struct content_index *index,
     const struct sku_set *within = search->query->within;
     const size_t most =
         within != NULL ? within->count : content_candidates_max(index, search);
-    TRY(search->query->by_product
-            ? hash_index_reserve(&scan->seen, most, arena_child(arena, 0))
-            : STATUS_OK);
+    scan->seen.arena = search->query->by_product ? arena_child(arena, 0) : NULL;
     scan->best = arena_alloc(arena, search->query->count * sizeof *scan->best);
     if (within != NULL) {
         scan->candidates = within->hashes;
