@@ -13,6 +13,10 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
 WAIT_S = 60
 
 
+class PageChangedError(Exception):
+    """The page navigated while a command was under way."""
+
+
 class Browser:
     def __init__(self, profile):
         as_root = ["--no-sandbox"] if os.geteuid() == 0 else []  # else it does not start
@@ -50,6 +54,8 @@ class Browser:
             source = message.get("params", {}).get("entry", {}).get("source")
             if message.get("method") == "Runtime.exceptionThrown" or source == "security":
                 self.problems.append(message["params"])
+        if any(words in message.get("error", {}).get("message", "") for words in ("navigated", "context was destroyed")):
+            raise PageChangedError(message)
         assert "error" not in message, message
         return message["result"]
 
@@ -62,9 +68,15 @@ class Browser:
         return self.evaluate(f"[...document.querySelectorAll({json.dumps(selector)})]"
                              ".map((node) => node.textContent)")
 
+    def shows(self, selector, text):
+        try:
+            return any(text in found for found in self.texts(selector))
+        except PageChangedError:  # a click is still loading the page that is awaited
+            return False
+
     def wait_for(self, selector, text, meanwhile=lambda: None):
         deadline = time.monotonic() + WAIT_S
-        while not any(text in found for found in self.texts(selector)):
+        while not self.shows(selector, text):
             assert time.monotonic() < deadline, (
                 f"no {text!r} in {selector}: {self.texts('body')} {self.problems}")
             meanwhile()
