@@ -8,7 +8,12 @@ static enum status tokens_start(void *stage, struct stage_env *env)
         return STATUS_OK;
     }
     self->count = stage_min(self->seeds->count, CONTENT_SEEDS_MAX);
-    return stage_ask_owners(env, RECOMMEND_TOKENS, self->seeds->skus, self->count, 0);
+    self->read_count =
+        env->plan->placement->adaptive && self->tier->sources & SOURCE_BIT(WORDS)
+            ? stage_min(self->seeds->count, TOKENS_SEEDS_MAX)
+            : self->count;
+    return stage_ask_owners(env, RECOMMEND_TOKENS, self->seeds->skus, self->read_count,
+                            0);
 }
 
 static enum status tokens_reply(void *stage, struct stage_env *env,

@@ -6,13 +6,18 @@
 #include "server/pipeline/seeds.h"
 #include "server/pipeline/tier.h"
 
+enum {
+    TOKENS_SEEDS_MAX = 32
+};
+
 struct stage_tokens {
     const struct tier *tier;
     const struct stage_seeds *seeds;
 
-    struct recommend_tokens of_seed[CONTENT_SEEDS_MAX];
-    struct recommend_tokens words_of_seed[CONTENT_SEEDS_MAX];
-    uint32_t count; /* 0: not read */
+    struct recommend_tokens of_seed[TOKENS_SEEDS_MAX];
+    struct recommend_tokens words_of_seed[TOKENS_SEEDS_MAX];
+    uint32_t count;      /* as many as one search takes; 0: not read */
+    uint32_t read_count; /* with the older seeds, among which a series is looked for */
 };
 
 #endif

@@ -4,6 +4,8 @@
 #include <math.h>
 #include <string.h>
 
+#include "shard/base/hash_index.h"
+
 #define DAY_MS INT64_C(86400000)
 
 enum {
@@ -13,7 +15,9 @@ enum {
     /* An adaptive placement searches in every answer, so it looks at few SKUs. */
     ADAPTIVE_REACH = 400,
     ADAPTIVE_COUNT = 32,
-    SEQUEL_PLACE = 7, /* from 0 */
+    SEQUEL_PLACE = 7,      /* from 0 */
+    SERIES_ITEMS_MAX = 32, /* a word of more items names no series */
+    SERIES_WORDS_MAX = 256,
 };
 
 static int64_t sessions_of(const struct stage_env *env, uint64_t sku_hash)
@@ -34,6 +38,41 @@ uint32_t words_reach(const struct recommend_plan *plan)
                          plan->skus_per_item);
 }
 
+/* Finds the two seeds that share the rarest words, if a search would leave out one of them.
+ * Returns a bit for each, or 0. */
+static uint32_t words_older_series(const struct stage_tokens *tokens,
+                                   const struct degree_table *degrees, int64_t skus_max)
+{
+    struct hash_index_slot slots[2 * SERIES_WORDS_MAX] = {0};
+    struct hash_index index = {.slots = slots, .capacity = 2 * SERIES_WORDS_MAX};
+    uint8_t holders[SERIES_WORDS_MAX]; /* the latest seed with each word */
+    uint32_t pair = 0;
+    double best = 0;
+    for (uint32_t seed = 0; seed < tokens->read_count; seed++) {
+        const struct recommend_tokens *words = &tokens->words_of_seed[seed];
+        double shared[TOKENS_SEEDS_MAX] = {0};
+        for (uint32_t i = 0; i < words->token_count; i++) {
+            const int64_t skus = degree_table_items(degrees, words->tokens[i]);
+            uint32_t word;
+            if (skus <= 2 || skus > skus_max) {
+                continue;
+            }
+            if (hash_index_find(&index, words->tokens[i], &word)) {
+                shared[holders[word]] += 1 / (double)skus;
+            } else if (index.count < SERIES_WORDS_MAX) {
+                holders[hash_index_number(&index, words->tokens[i])] = (uint8_t)seed;
+            }
+        }
+        for (uint32_t other = 0; seed >= tokens->count && other < seed; other++) {
+            if (shared[other] > best) {
+                best = shared[other];
+                pair = 1u << seed | 1u << other;
+            }
+        }
+    }
+    return pair;
+}
+
 void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
                  uint32_t count, struct content_query *out_query)
 {
@@ -52,7 +91,18 @@ void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
                                                              plan->arrivals.days * DAY_MS
                                                        : 0};
     seeds_weigh(tokens->seeds, plan->walk.decay_percent, weights);
-    for (uint32_t i = 0; i < tokens->count; i++) {
+    const uint32_t series =
+        degrees != NULL && tokens->read_count > tokens->count
+            ? words_older_series(tokens, degrees,
+                                 (int64_t)SERIES_ITEMS_MAX * plan->skus_per_item)
+            : 0;
+    uint32_t others = tokens->count - (series != 0 ? 2 : 0);
+    for (uint32_t i = 0; i < tokens->read_count; i++) {
+        const bool in_series = series >> i & 1;
+        if (!in_series && others == 0) {
+            continue;
+        }
+        others -= !in_series;
         const struct recommend_tokens *words = &tokens->words_of_seed[i];
         uint64_t seed = tokens->seeds->hashes[i];
         if (words->token_count > 0 && (adaptive || !beside_behaviour ||
@@ -61,7 +111,7 @@ void words_query(const struct stage_tokens *tokens, const struct stage_env *env,
                 (struct content_seed){.sku_hash = seed,
                                       .tokens = words->tokens,
                                       .token_count = words->token_count,
-                                      .weight = weights[i]};
+                                      .weight = weights[stage_min(i, tokens->count - 1)]};
         }
     }
     if (degrees != NULL) {

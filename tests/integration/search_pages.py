@@ -239,7 +239,9 @@ def the_next_volume_of_a_series_is_among_her_ten(cluster):
         buy(cluster, f"reader{reader}", "VOL0", "VOL1", *(f"W{n}M" for n in range(30)))
     buy(cluster, "fan", "VOL0", "VOL1", "W0M", "W2M")
     buy(cluster, "dabbler", "VOL0", "W0M", "W2M")
-    assert ["VOL2" in shown(cluster, placement="for-you", customer_id=who, count=10) for who in ("fan", "dabbler")] == [True, False]
+    buy(cluster, "busy", "VOL0", "VOL1")
+    buy(cluster, "busy", *(f"W{n}M" for n in range(15)))
+    assert ["VOL2" in shown(cluster, placement="for-you", customer_id=who, count=10) for who in ("fan", "dabbler", "busy")] == [True, False, True]
 
 
 def pages_are_the_same_after_a_split(cluster):
