@@ -163,6 +163,8 @@ enum {
     SKU_FIELD_LIST_ENTRIES = 1u << 18, /* with LISTS; the other lists stay */
     SKU_FIELD_SALE =
         1u << 19, /* with PRICE_ENTRIES; the other prices of PRICE_LIST_SALE go */
+    SKU_FIELD_SALE_AMOUNT = 1u << 23, /* with SALE; the stored period stays */
+    SKU_FIELD_EXACT_NAMES = 1u << 24, /* no masked attribute is taken for a misspelling */
     SKU_FIELDS_ALL = ((1u << 12) - 1) | SKU_FIELD_ALIASES | SKU_FIELD_EMBEDDING,
 };
 

@@ -129,8 +129,9 @@ MUST_USE enum status price_scope_unpack(struct slice bytes, struct arena *arena,
 /* Which stored prices a write replaces. */
 enum price_write {
     PRICE_WRITE_ALL,
-    PRICE_WRITE_ENTRIES, /* those that it identifies */
-    PRICE_WRITE_SALE,    /* those, and all of PRICE_LIST_SALE */
+    PRICE_WRITE_ENTRIES,     /* those that it identifies */
+    PRICE_WRITE_SALE,        /* those, and all of PRICE_LIST_SALE */
+    PRICE_WRITE_SALE_AMOUNT, /* likewise, but the period of the current or next sale stays */
 };
 
 /* Gives `sku` the written prices. False: it would have too many. */

@@ -71,6 +71,10 @@ def a_product_is_on_each_of_its_pages():
     assert page("category = Sale OR attributes.tags = Organic").total == 0
     load(hoodie(tags=""))
     assert page("product_id = hoodie AND attributes.tags:*").total == 0
+    souk("sku", "put", "hoodie-S", "Tags=Mine")
+    load(hoodie(tags=""))
+    assert page("attributes.Tags = Mine").total == 1
+    SHOP.UpsertSku(sku={"sku_id": "hoodie-S"}, update_mask={"paths": ["attributes.Tags"]})
     load(hoodie())
 
 
@@ -94,6 +98,11 @@ def an_older_client_keeps_the_lists_unless_it_changes_their_text():
 def each_import_replaces_the_sale_and_no_other_price():
     tier = {"price": {"currency": "EUR", "units": 40}, "min_quantity": 10}
     SHOP.UpsertSku(sku={"sku_id": "hoodie-S", "list_prices": [tier]}, update_mask={"paths": ["list_prices"]})
+    amount = "sku_id,catalog_sale_price\nhoodie-S,22\n"
+    for dates, expected in ("2200-01-01,", 45), ("2020-01-01,2200-01-01", 22), ("2020-01-01,2020-01-31", 22):
+        load(hoodie("20," + dates))
+        load(amount)
+        assert price() == expected and "1 unchanged" in load(amount, "--dry-run"), dates
     for sale, one, ten in (("25,,", 25, 25), ("30,2020-01-01,9999-12-31", 30, 30), ("20,2200-01-01,", 45, 40), ("50,,", 45, 40),
                            ("20,2020-01-01,2020-01-31", 45, 40), ("42,,", 42, 40), ("soon,,", 42, 40), (",,", 45, 40)):
         output = load(hoodie(sale))
@@ -146,7 +155,6 @@ def variants_inherit_the_lists_of_their_product():
     sku = SHOP.GetSku(sku_id="tank-S").sku
     assert (sku.category_path, sku.additional_categories[0].names) == (["Tanks"], ["Outlet", "Summer"])
     assert lists("tank-S") == {"material": ["Wool", "Nylon"]} and price("tank-S") == 40
-    assert "applies at once" in load("sku_id,catalog_sale_price\ntank-S,22\n", "--dry-run")
 
 
 def an_export_imports_whole():

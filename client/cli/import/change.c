@@ -217,14 +217,33 @@ json_t *change_with_sale(json_t *values, const json_t *list_prices)
     return all;
 }
 
+/* Predicts what the mask path "list_prices.sale_amount" stores. */
+static void change_keep_period(json_t *written, const json_t *stored_sales,
+                               int64_t now_ms)
+{
+    for (size_t i = 0; i < json_array_size(stored_sales); i++) {
+        const json_t *stored = json_array_get(stored_sales, i);
+        if (!change_has_ended(stored, now_ms)) {
+            json_object_set(written, "start_time", json_object_get(stored, "start_time"));
+            json_object_set(written, "end_time", json_object_get(stored, "end_time"));
+            return;
+        }
+    }
+}
+
 /* `before` and `after` have the SKU's own price. */
 static void change_add_sale(struct change *change, const struct souk_import_row *record,
-                            const json_t *sku, json_t *before, json_t *after)
+                            const json_t *sku, json_t *before, json_t *after,
+                            int64_t now_ms)
 {
     const char *equals = strchr(import_sale_entry(record), '=');
     json_t *written = equals != NULL ? json_loads(equals + 1, 0, NULL) : NULL;
-    json_t *old = change_with_sale(before, json_object_get(sku, "list_prices")),
-           *next = change_with_sale(after, written);
+    json_t *old = change_with_sale(before, json_object_get(sku, "list_prices"));
+    if (import_sale_keeps_period(import_sale_entry(record))) {
+        change_keep_period(json_array_get(written, 0), json_object_get(old, "sale"),
+                           now_ms);
+    }
+    json_t *next = change_with_sale(after, written);
     if (!json_equal(json_object_get(old, "sale"), json_object_get(next, "sale"))) {
         const double sale =
             change_amount(field_money(json_array_get(written, 0), "price"));
@@ -271,7 +290,7 @@ struct change change_of_price(const struct souk_import_row *record, const json_t
                                                  : CHANGE_LIST_FACTOR));
     }
     if (import_sale_entry(record) != NULL) {
-        change_add_sale(&change, record, sku, before, after);
+        change_add_sale(&change, record, sku, before, after, now_ms);
     }
     if (sku == NULL && (listed || record->record.sku.etag != NULL)) {
         change = (struct change){.verdict = CHANGE_UNKNOWN_SKU, .json = change.json};

@@ -79,11 +79,28 @@ static const char *import_mask_path(const char *field)
     return field;
 }
 
+/* Below level 5 the server would take an implied "tags" for a misspelling of a stored "Tags", so
+ * such attributes are dropped. Returns whether any is left. */
+static bool import_keep_implied(const struct import_rules *rules, struct row *row)
+{
+    size_t kept = 0;
+    bool any = false;
+    for (size_t i = 0; i < row->attribute_count; i++) {
+        if (!row->attributes[i].implied || rules->feature_level >= FEATURE_LEVEL_5) {
+            any = any || row->attributes[i].implied;
+            row->attributes[kept++] = row->attributes[i];
+        }
+    }
+    row->attribute_count = kept;
+    return any;
+}
+
 /* The column `attributes` replaces all attributes; any other column writes only its own. */
 static void import_mask(const struct import_rules *rules, struct row *row,
                         struct souk_import_row *out)
 {
-    const char *mask[SCHEMA_FIELDS_MAX + ROW_ATTRIBUTES_MAX];
+    const char *mask[SCHEMA_FIELDS_MAX + ROW_ATTRIBUTES_MAX + 1];
+    const bool implied = import_keep_implied(rules, row);
     size_t count = 0,
            singly = row_has_column(row, "attributes") ? 0 : row->attribute_count;
     for (size_t i = 0; row->schema->fields[i].name != NULL; i++) {
@@ -105,6 +122,9 @@ static void import_mask(const struct import_rules *rules, struct row *row,
         char *path = arena_alloc(row->arena, size);
         snprintf(path, size, "attributes.%s", row->attributes[i].name);
         mask[count++] = path;
+    }
+    if (implied && singly > 0) {
+        mask[count++] = "exact_names";
     }
     out->update_mask = arena_copy(row->arena, mask, count * sizeof mask[0]);
     out->update_mask_count = count;

@@ -14,6 +14,7 @@
     INT64_C(253370764800000) /* the year 9999, which stands for no end */
 
 static const char sale_path[] = "list_prices.sale";
+static const char sale_amount_path[] = "list_prices.sale_amount";
 
 const char *import_sale_entry(const struct souk_import_row *record)
 {
@@ -23,6 +24,11 @@ const char *import_sale_entry(const struct souk_import_row *record)
         }
     }
     return NULL;
+}
+
+bool import_sale_keeps_period(const char *entry)
+{
+    return strncmp(entry, sale_amount_path, sizeof sale_amount_path - 1) == 0;
 }
 
 /* Shops give the last day of a sale. */
@@ -76,10 +82,6 @@ static void sale_warn(struct row *row, const struct souk_money *regular,
         row_warn(row, "a sale price of 0 or less is read as no sale");
     } else if (regular->currency[0] != '\0' && amount_less(regular, &sale->price)) {
         row_warn(row, "the sale price is above the price, so it has no effect");
-    } else if (sale->start_time_ms == 0 &&
-               !mapping_feeds(row->mapping, "catalog_sale_start")) {
-        row_warn(row, "the sale has no catalog_sale_start, so it applies at once and "
-                      "replaces any scheduled sale");
     }
 }
 
@@ -114,6 +116,9 @@ void import_sale(struct import_rules *rules, struct row *row,
     if (given) {
         sale_warn(row, &record->record.sku.price, &sale);
     }
-    import_mask_add(row, record, sale_path,
+    const bool dated = mapping_feeds(row->mapping, "catalog_sale_start") ||
+                       mapping_feeds(row->mapping, "catalog_sale_end") ||
+                       sale.end_time_ms != 0 || row_has_column(row, "catalog_sale_start");
+    import_mask_add(row, record, positive && !dated ? sale_amount_path : sale_path,
                     positive ? json_pack("[o]", change_price(&sale)) : NULL);
 }

@@ -12,4 +12,7 @@ void import_sale(struct import_rules *rules, struct row *row,
 /* The mask entry that import_sale added: a path and, unless the sale is removed, "=" and JSON. NULL: none. */
 const char *import_sale_entry(const struct souk_import_row *record);
 
+/* Whether that entry comes from a file without the dates of sales. */
+bool import_sale_keeps_period(const char *entry);
+
 #endif

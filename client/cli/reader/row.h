@@ -58,6 +58,8 @@ struct row_pair {
     const char *name;
     const char *text;
     char separator; /* of an attribute that may have several values; else 0 */
+    bool
+        implied; /* a blank cell of a vendor's column, under the name that Souk gives it */
 };
 
 /* What a row's status says about its units. */

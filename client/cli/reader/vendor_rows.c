@@ -176,7 +176,7 @@ void vendor_clear_if_blank(struct row *row, const char *name)
     if (mapped && row->attribute_count < ROW_ATTRIBUTES_MAX &&
         !vendor_has(row->attributes, row->attribute_count, name)) {
         row->attributes[row->attribute_count++] =
-            (struct row_pair){.name = name, .text = ""};
+            (struct row_pair){.name = name, .text = "", .implied = true};
     }
 }
 
@@ -421,6 +421,8 @@ void vendor_google_sku(struct vendor_parents *parents, struct row *row)
         row_set(row, "catalog_sale_start",
                 row_trim(row->scratch, slice_of(period, strcspn(period, "/"))));
         row_set(row, "catalog_sale_end", slash != NULL ? slash + 1 : NULL);
+    } else if (row_value(row, "catalog_sale_start") == NULL) {
+        row_set(row, "catalog_sale_start", ""); /* a feed states its sales whole */
     }
     vendor_sale(row, "sale_price");
     vendor_barcode(row);

@@ -120,6 +120,9 @@ static const struct intake_path intake_sku_paths[] = {
     {"kit.parts", SKU_FIELD_KIT},
     {"list_prices.entries", SKU_FIELD_PRICE_ENTRIES},
     {"list_prices.sale", SKU_FIELD_PRICE_ENTRIES | SKU_FIELD_SALE},
+    {"list_prices.sale_amount",
+     SKU_FIELD_PRICE_ENTRIES | SKU_FIELD_SALE | SKU_FIELD_SALE_AMOUNT},
+    {"exact_names", SKU_FIELD_EXACT_NAMES},
     {"attribute_lists.entries", SKU_FIELD_LIST_ENTRIES},
     {"sku_id", 0}, /* names the row; written by no update */
     {"*", SKU_FIELDS_ALL},

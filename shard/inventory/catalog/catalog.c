@@ -294,6 +294,7 @@ static bool catalog_merge_lists(const struct inventory *inventory,
     if (catalog_lots_misplaced(merged, written, mask)) {
         outcome_refuse(out, STATUS_SKU_UNTRACKED, INVENTORY_FIELD_LOT_TRACKING);
     } else if (command->merged_count > 0 && state_level_3(inventory) &&
+               !(mask & SKU_FIELD_EXACT_NAMES) &&
                catalog_mask_misspelled(command, merged)) {
         outcome_refuse(out, STATUS_INVALID, INVENTORY_FIELD_UPDATE_MASK);
     } else if (command->merged_count > 0 &&
@@ -303,9 +304,10 @@ static bool catalog_merge_lists(const struct inventory *inventory,
         outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_ATTRIBUTE_LISTS);
     } else if (mask & (SKU_FIELD_PRICES | SKU_FIELD_PRICE_ENTRIES) &&
                !price_book_write(merged, written->list_prices,
-                                 mask & SKU_FIELD_PRICES ? PRICE_WRITE_ALL
-                                 : mask & SKU_FIELD_SALE ? PRICE_WRITE_SALE
-                                                         : PRICE_WRITE_ENTRIES,
+                                 mask & SKU_FIELD_PRICES        ? PRICE_WRITE_ALL
+                                 : mask & SKU_FIELD_SALE_AMOUNT ? PRICE_WRITE_SALE_AMOUNT
+                                 : mask & SKU_FIELD_SALE        ? PRICE_WRITE_SALE
+                                                                : PRICE_WRITE_ENTRIES,
                                  inventory->log_ms, arena)) {
         outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LIST_PRICES);
     } else {

@@ -173,7 +173,8 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     uint32_t mask = command->update_mask;
     if (!check_mask(mask, SKU_FIELDS_NONE,
                     FIELDS_KNOWN(SKU_FIELDS) | SKU_FIELD_PRICE_ENTRIES |
-                        SKU_FIELD_LIST_ENTRIES | SKU_FIELD_SALE,
+                        SKU_FIELD_LIST_ENTRIES | SKU_FIELD_SALE | SKU_FIELD_SALE_AMOUNT |
+                        SKU_FIELD_EXACT_NAMES,
                     fault)) {
         return false;
     }
@@ -184,7 +185,9 @@ static bool check_sku_update(const struct inventory_sku_upsert *command,
     CHECK_THAT(!(mask & SKU_FIELD_PRICES) ||
                    price_entries_valid(command->sku.list_prices, false),
                list_prices, "malformed")
-    bool sale = mask & SKU_FIELD_SALE;
+    CHECK_THAT(!(mask & SKU_FIELD_EXACT_NAMES) || fault->feature_level >= FEATURE_LEVEL_5,
+               update_mask, "needs feature level 5")
+    bool sale = mask & (SKU_FIELD_SALE | SKU_FIELD_SALE_AMOUNT);
     struct price_entry entry;
     for (struct slice rest = command->sku.list_prices; price_entry_next(&rest, &entry);) {
         sale = sale || price_entry_is_sale(&entry);

@@ -48,12 +48,33 @@ static bool entry_unchanged(const struct price_entry *a, const struct price_entr
     return a != NULL && money_equal(&a->price, &b->price) && a->end_ms == b->end_ms;
 }
 
+/* Gives a single written sale without dates the period of the stored one that has not ended. */
+static void sale_keep_period(struct entries written, struct entries stored,
+                             int64_t now_ms)
+{
+    if (written.count != 1 || !price_entry_is_sale(written.all) ||
+        written.all->start_ms != 0 || written.all->end_ms != 0) {
+        return;
+    }
+    for (size_t i = 0; i < stored.count; i++) {
+        const struct price_entry *old = &stored.all[i];
+        if (price_entry_is_sale(old) && (old->end_ms == 0 || old->end_ms > now_ms)) {
+            written.all->start_ms = old->start_ms;
+            written.all->end_ms = old->end_ms;
+            return;
+        }
+    }
+}
+
 bool price_book_write(struct inventory_sku *sku, struct slice written,
                       enum price_write replaces, int64_t now_ms, struct arena *arena)
 {
     const struct entries stored = entries_of(sku->list_prices, 0, arena);
     struct entries next = entries_of(written, stored.count, arena);
     size_t kept = 0, cursor = 0;
+    if (replaces == PRICE_WRITE_SALE_AMOUNT) {
+        sale_keep_period(next, stored, now_ms);
+    }
     for (size_t i = 0; i < next.count; i++) {
         struct price_entry *entry = &next.all[i];
         struct price_entry *old = entries_find(stored, &cursor, entry);
@@ -66,7 +87,7 @@ bool price_book_write(struct inventory_sku *sku, struct slice written,
     }
     for (size_t i = 0; replaces != PRICE_WRITE_ALL && i < stored.count; i++) {
         stored.all[i].removes |=
-            replaces == PRICE_WRITE_SALE && price_entry_is_sale(&stored.all[i]);
+            replaces != PRICE_WRITE_ENTRIES && price_entry_is_sale(&stored.all[i]);
         next.all[next.count++] = stored.all[i];
         kept += !stored.all[i].removes;
     }
