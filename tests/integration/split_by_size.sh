@@ -15,6 +15,8 @@ add_skus() { # NODE FIRST LAST
   souk_at "$1" import catalog "$folder/skus$2.csv" > "$folder/import.log" 2>&1 || fail "the import"
 }
 
+is_unreached() { souk_at 1 call GetPlacement '{}' | jq -e '.reached | not'; }
+
 has_sku_shards() { cluster_is "$1" "sum(s['table'] == 'sku' for s in c['shards']) $2"; } # NODE COMPARISON
 
 "$bin/soukd" --dir "$folder/refused" --listen "$loopback" --port 0 --sku-shard-max-bytes 256 2>&1 |
@@ -40,8 +42,18 @@ wait $writer || fail "a write during the verification"
 has_sku_shards 1 '== 1' > /dev/null || fail "a shard below the limit was split"
 echo "ok - replicas agree on a shard of several parts while it is written"
 
+# This wait cannot end while a node is down, and then sleeps through the split.
+node_stop 3
+await "node 3 to be missed" 60 is_unreached
+"$bin/souk" --address "$(address 1)" apply -f "$folder/manifest.yaml" --wait > "$folder/waiter.log" 2>&1 &
+waiter=$!
+await "the wait to begin" 30 grep -q 'steps left' "$folder/waiter.log"
+kill -STOP $waiter
+node_up 3
 add_skus 1 10001 40000
 await "a split" 60 has_sku_shards 1 '> 1'
+kill -CONT $waiter
+wait $waiter || fail "a split ended the wait for a manifest: $(tail -1 "$folder/waiter.log")"
 souk_at 1 apply -f "$folder/manifest.yaml" --wait > "$folder/apply.log" 2>&1 || fail "the manifest after a split"
 souk_at 2 sku get S40000 > /dev/null || fail "the last row is missing"
 echo "ok - a cluster splits too, and still accepts its manifest"

@@ -284,6 +284,21 @@ static void wait_show_nodes(struct cli *cli, const json_t *placement)
     }
 }
 
+/* A split by size raises the generation too, and the manifest stays in force. */
+static bool cluster_still_applied(struct cli *cli, const json_t *result)
+{
+    json_t *response = NULL;
+    const bool applied =
+        cli_rpc_try(cli, "ClusterService/ApplyClusterSpec",
+                    json_pack("{s:O,s:b}", "spec", json_object_get(result, "spec"),
+                              "validate_only", true),
+                    &response) == COMMAND_OK &&
+        !field_flag(response, "changed");
+    souk_error_clear(&cli->error);
+    json_decref(response);
+    return applied;
+}
+
 static enum command_exit cluster_wait(struct cli *cli, json_t *result, int64_t timeout_ms)
 {
     const struct timespec pause = {.tv_nsec = WAIT_POLL_NS};
@@ -302,6 +317,10 @@ static enum command_exit cluster_wait(struct cli *cli, json_t *result, int64_t t
         } else {
             souk_error_clear(&cli->error);
             wait_reconnect(cli, &wait);
+        }
+        if (number_of(placement, "generation") > generation &&
+            cluster_still_applied(cli, result)) {
+            generation = number_of(placement, "generation");
         }
         if (number_of(placement, "generation") > generation) {
             return cli_problem(cli,
