@@ -49,7 +49,8 @@ check() { # NODE WHAT
 }
 check 2 "a standby"
 node_stop 1
-node_up 1 --admin-listen "$loopback" --shard-loops 4 --name holder
+node_start 1 --admin-listen "$loopback" --shard-loops 4 --name holder
+await "node 1 to load $skus SKUs" 180 node_answers 1
 check 1 "a node that has loaded its shards"
 check 2 "a standby that has received all counts again"
 
