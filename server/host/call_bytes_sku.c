@@ -6,7 +6,7 @@
 #include "shard/inventory/order_details.h"
 #include "shard/replica/command.h"
 
-WIRE_KNOWS(inventory_level, 176);
+WIRE_KNOWS(inventory_level, 184);
 WIRE_KNOWS(inventory_expiry, 24);
 WIRE_KNOWS(inventory_allotment, 64);
 WIRE_KNOWS(inventory_hold, 152);
@@ -20,7 +20,7 @@ WIRE_KNOWS(inventory_answer, 456);
 WIRE_KNOWS(inventory_hold_event, 192);
 WIRE_KNOWS(inventory_open_count, 80);
 WIRE_KNOWS(inventory_counted, 32);
-WIRE_KNOWS(inventory_outcome, 1312 + sizeof(struct inventory_sku) +
+WIRE_KNOWS(inventory_outcome, 1328 + sizeof(struct inventory_sku) +
                                   sizeof(struct inventory_product) +
                                   sizeof(struct inventory_location));
 WIRE_KNOWS(inventory_source_outcome, 80);
@@ -61,7 +61,15 @@ static void wire_level(struct wire *wire, struct inventory_level *level)
 {
     wire_slice(wire, &level->sku_id);
     wire_slice(wire, &level->location_id);
-    wire_buckets(wire, level->buckets);
+    const int64_t balance =
+        wire_zigzag(wire, level->deficit > 0 ? -level->deficit
+                                             : level->buckets[STOCK_BUCKET_ON_HAND]);
+    if (!wire_writes(wire)) {
+        inventory_level_set_balance(level, balance);
+    }
+    for (unsigned i = STOCK_BUCKET_ON_HAND + 1; i < STOCK_BUCKET_COUNT; i++) {
+        wire_i64(wire, &level->buckets[i]);
+    }
     wire_i64(wire, &level->available);
     wire_i64(wire, &level->shortfall);
     wire_fixed(wire, &level->etag);

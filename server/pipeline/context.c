@@ -202,6 +202,9 @@ static enum status context_take(struct stage_context *self, struct stage_env *en
         if (!env->plan->is_customer && persona.owned && !env->plan->is_public) {
             self->linked_to = persona.owner;
         }
+        if (!env->plan->is_customer && persona.owned) {
+            self->account = persona.owner;
+        }
         if (context_names_owner(env->plan, &persona)) {
             self->owner = persona.owner;
             return STATUS_OK;
@@ -235,6 +238,12 @@ static enum status context_reply(void *stage, struct stage_env *env,
         }
     } else if (reply->status != STATUS_OK) {
         return STATUS_OK;
+    } else if (ask->member == &self->account) {
+        struct facts *guest;
+        TRY(STAGE_NEW_ZEROED(env, guest, 1));
+        *guest = *self->facts;
+        facts_take_account(guest, reply->facts);
+        self->facts = guest;
     } else if (ask->facts_wants != 0 && ask->member != NULL) {
         self->linked_facts[ask->member - self->facts->digest->links] = reply->facts;
     } else if (ask->facts_wants != 0) {
@@ -280,6 +289,17 @@ static enum status members_ask(struct stage_context *self, struct stage_env *env
     return STATUS_OK;
 }
 
+/* A page shows the price that a quote gives. */
+static enum status account_ask(struct stage_context *self, struct stage_env *env)
+{
+    self->account_asked = true;
+    TRY(stage_round_open(env, 1));
+    struct recommend_ask *ask = context_ask(env, &self->account);
+    ask->facts_wants = context_facts_wanted(env->plan) & (FACTS_ACTIVITY | FACTS_YEAR);
+    ask->facts_now_ms = env->wall_ms;
+    return STATUS_OK;
+}
+
 static enum status context_resume(void *stage, struct stage_env *env)
 {
     struct stage_context *self = stage;
@@ -288,6 +308,11 @@ static enum status context_resume(void *stage, struct stage_env *env)
     }
     if (self->member_count > 0 && !self->members_asked) {
         return members_ask(self, env);
+    }
+    if (!persona_same(self->account, (struct hash128){0}) && !self->account_asked &&
+        self->facts != NULL && !self->facts->withdrawn &&
+        (context_facts_wanted(env->plan) & FACTS_ACTIVITY) != 0) {
+        return account_ask(self, env);
     }
     sku_lookup_store(&self->aliases, false);
     return STATUS_OK;

@@ -43,6 +43,8 @@ struct stage_context {
 
     struct sku_lookup aliases;
     bool members_asked;
+    struct hash128 account; /* like `linked_to`, also for a public page */
+    bool account_asked;
     struct hash128 owner; /* of a merged account; else zero */
     bool owner_asked;
 };

@@ -104,6 +104,8 @@
     X(backorder_loss_missed, "a loss is ignored while no backorder is listed as served") \
     X(staged_refusal_unfenced, "a shard that refused a staged hold may accept it later") \
     X(old_version_recorded, "an older version of an order replaces a newer one")         \
+    X(echo_ships_twice, "a counter adds units that an identified fact has") \
+    X(order_binding_ignored, "RecordOrder adopts a hold although the order has one") \
     X(apply_crashes, "an event with the detail 'crash' crashes apply")                  \
     X(replica_id_reused,  "the directory gives the next replica the id of the last one")
 /* clang-format on */

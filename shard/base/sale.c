@@ -109,6 +109,9 @@ struct slice sale_value_print(const struct sale_value *value,
     if (value->flags & SALE_MOVED) {
         return slice_from_string("moved");
     }
+    if (value->flags & SALE_MONEY) {
+        return slice_from_string(value->flags & SALE_CREDIT ? "credit" : "charge");
+    }
     if (value->flags & SALE_HAS_TOTAL) {
         size =
             (size_t)snprintf(text, SALE_VALUE_TEXT_BYTES, "kept=%" PRId64, value->kept);
@@ -158,6 +161,10 @@ struct sale_value sale_value_parse(struct slice text)
     struct sale_value value = {0};
     if (slice_equal(text, slice_from_string("moved"))) {
         return (struct sale_value){.flags = SALE_MOVED | SALE_HAS_TOTAL};
+    }
+    const bool credit = slice_equal(text, slice_from_string("credit"));
+    if (credit || slice_equal(text, slice_from_string("charge"))) {
+        return (struct sale_value){.flags = credit ? SALE_CREDIT : SALE_CHARGE};
     }
     if (number_take(&text, "kept=", &value.kept) > 0 &&
         amount_take(&text, " total=", &value.total_units, &value.total_nanos)) {

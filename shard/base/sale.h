@@ -58,7 +58,11 @@ enum {
     SALE_MOVED = 4, /* the order has gone to another buyer */
     SALE_DATED =
         8, /* it happened at at_ms, however long ago, but not before the order was placed */
-    SALE_FLAGS = 15,
+    /* Level 5. The price is what the order has charged, or credited, beside the totals of its SKUs. */
+    SALE_CHARGE = 16,
+    SALE_CREDIT = 32,
+    SALE_MONEY = SALE_CHARGE | SALE_CREDIT,
+    SALE_FLAGS = 63,
     SALE_VALUE_TEXT_BYTES = 128,
 };
 

@@ -319,10 +319,11 @@ static void order_store_moved(struct customer_shard *shard, struct order_row *ro
     while (order_takes_events(shard, row) && sale_line_next(&lines, &line) &&
            line.value.flags & SALE_MOVED) {
         if (buyer != NULL) {
-            const bool keeps_none = line.action == SALE_ADJUSTED;
+            const bool money = line.value.flags & SALE_MONEY;
+            const bool keeps_none = line.action == SALE_ADJUSTED && !money;
             line.value.flags = (uint8_t)((line.value.flags & ~SALE_MOVED) | SALE_DATED);
             line.at_ms = 0;
-            line.action = SALE_BOUGHT;
+            line.action = money ? SALE_ADJUSTED : SALE_BOUGHT;
             if (keeps_none) {
                 order_store_line(shard, row, buyer, &line, ++*number);
                 line.action = SALE_CANCELLED;

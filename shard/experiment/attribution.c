@@ -192,7 +192,8 @@ void attribution_sum(const struct attribution_input *input, struct attribution *
             out->touched[placement] = true;
             attribution_add(&out->placements[placement], event);
         }
-        if (placement != ATTRIBUTION_NONE || event->kind == CUSTOMER_EVENT_PURCHASE) {
+        if (placement != ATTRIBUTION_NONE || event->kind == CUSTOMER_EVENT_PURCHASE ||
+            event->retained) {
             attribution_add(&out->total, event);
         }
     }

@@ -298,6 +298,13 @@ static void activity_apply_totals(struct activity_event *events, size_t count)
             stated->amount += activity_amount(event);
         } else if (purchase) {
             activity_take_total(event, stated, turn - count + 1 == stated->last);
+        } else if (turn >= count && event->value.flags & SALE_MONEY &&
+                   order == stated->order) {
+            event->quantity = 0;
+            event->retained = activity_nanos(&event->price) != 0;
+            activity_set_amount(&event->price,
+                                activity_nanos(&event->price) *
+                                    (event->value.flags & SALE_CREDIT ? -1 : 1));
         }
     }
     sku_places_close(&places);
@@ -386,7 +393,7 @@ void activity_settle(struct activity_event *events, size_t count)
         }
     }
     for (size_t i = 0; i < all; i++) {
-        if (events[i].value.flags & SALE_HAS_TOTAL) {
+        if (events[i].value.flags & (SALE_HAS_TOTAL | SALE_MONEY)) {
             activity_apply_totals(events, all);
             break;
         }

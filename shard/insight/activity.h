@@ -32,7 +32,8 @@ struct activity_event {
     uint8_t author; /* enum customer_event_author */
     uint8_t rating; /* enum customer_rating */
     uint32_t actor; /* tells the actors of one person apart; 0 for the customer */
-    bool retained;  /* a purchase that is undone, but whose `price` was not refunded */
+    bool
+        retained; /* `price` is spent without units: a fee that was not refunded, a charge or a credit */
     /* Of an order's event from a file, which may list them in any order: its place among that order's. Else 0. */
     uint64_t imported;
     struct sale_value value; /* of an event that an order has made */

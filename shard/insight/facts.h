@@ -129,6 +129,17 @@ MUST_USE enum status facts_finish(struct facts_reading *reading);
 /* Accepts a reading that is zeroed or has ended. */
 void facts_end(struct facts_reading *reading);
 
+/* A guest who is known to be a customer is no first-time buyer. The account's other facts stay its own. */
+static inline void facts_take_account(struct facts *guest, const struct facts *account)
+{
+    if (account->activity.purchase_days > guest->activity.purchase_days) {
+        struct activity activity = account->activity;
+        activity.stage = guest->activity.stage;
+        guest->activity = activity;
+        guest->year_orders = account->year_orders;
+    }
+}
+
 /* What to ask of the visitor `own->digest->links[link]`. */
 static inline struct facts_query facts_link_query(const struct facts *own, uint32_t link)
 {

@@ -385,7 +385,8 @@ enum order_action {
     ORDER_REOPEN = 15, /* they had not shipped after all */
     ORDER_UNRETURN = 16,
     ORDER_UNRETURN_DAMAGED = 17,
-    ORDER_ACTION_LAST = ORDER_UNRETURN_DAMAGED,
+    ORDER_UNRETURN_INSPECTED = 18, /* level 5 */
+    ORDER_ACTION_LAST = ORDER_UNRETURN_INSPECTED,
 };
 
 /* Something to do with units of an order. In a command it names a SKU and perhaps a location;
@@ -408,7 +409,7 @@ struct inventory_order_item {
     uint16_t kit_role;
     /* Level 4. */
     uint32_t line_id;       /* in a command: only this line is meant; 0: any */
-    struct slice reference; /* of the new line */
+    struct slice reference; /* of the new line; at level 5 also the id of a fact */
     bool fact; /* between shards only: of a recorded order (order_statement.h) */
 };
 
@@ -440,6 +441,7 @@ struct inventory_order {
         even_exchange; /* the added units carry the value of the cancelled and returned ones */
     /* ORDER_RECORD; order_statement.h. It fails with ETAG_MISMATCH if the order must be read again. */
     struct slice statement;
+    struct slice fact_id; /* level 5; of its shipment or return */
 };
 
 /* Level 4. ALREADY_EXISTS: the key has been bound to another hold since it was read. */

@@ -196,8 +196,9 @@ struct hold_row {
     bool allow_backorder;
     bool allow_split;
     bool allow_preorder;
-    bool locked; /* the donor of a prepared merge; not stored */
-    bool partly; /* COMMITTED: a part of it alone; the rest went back */
+    bool owns_channel; /* it came later, and has its own allocation; not stored */
+    bool locked;       /* the donor of a prepared merge; not stored */
+    bool partly;       /* COMMITTED: a part of it alone; the rest went back */
     uint32_t line_count;
     struct hold_home *home;    /* NULL: all lines are here */
     struct hold_row *replacer; /* a TENTATIVE one that would take its place; not stored */

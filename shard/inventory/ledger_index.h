@@ -29,6 +29,8 @@ enum ledger_term_kind {
 
 uint64_t ledger_term(const struct inventory *inventory, enum ledger_term_kind kind,
                      struct slice text);
+/* Level 5. It is the same for any case of the name. */
+uint64_t ledger_term_of_lot(const struct inventory *inventory, struct slice name);
 uint64_t ledger_term_of_order(const struct inventory *inventory,
                               struct inventory_hold_id id);
 struct key_order ledger_index_key(const struct inventory *inventory, uint64_t term,

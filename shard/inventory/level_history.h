@@ -58,6 +58,11 @@ void level_history_change(struct inventory *inventory, struct level_row *level,
  * superseded. */
 bool level_history_value(struct inventory *inventory, struct level_row *level,
                          enum stock_bucket bucket, int64_t occurred_ms, int64_t *value);
+/* Level 5, before a change of on_hand is recorded. Until a level has a value, Souk does not know what it had before
+ * its earliest receipt, so changes from then leave no deficit. Returns the units that this adds to the balance. */
+int64_t level_history_forgive(struct inventory *inventory, struct level_row *level,
+                              int64_t delta, int64_t occurred_ms, bool receipt);
+
 /* `history` may be NULL. */
 int64_t level_history_deficit(const struct level_history *history,
                               enum stock_bucket bucket);

@@ -183,4 +183,8 @@ void lots_view_expiries(const struct inventory *inventory, const struct level_ro
 /* Stages every row again, for inventory_copy_activity. */
 void lots_stage_all(struct inventory *inventory);
 
+/* Blocks and recalls know a lot's name in any case of the ASCII letters. */
+bool lot_names_alike(struct slice a, struct slice b);
+uint64_t lot_block_hash(const struct inventory *inventory, struct slice name);
+
 #endif

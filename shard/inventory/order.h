@@ -62,6 +62,7 @@ struct backorder {
     struct backorder_place next;
     struct backorder_place last_served;
     bool committed;
+    bool allotted; /* its channel's allotment counts the units as waiting */
     uint32_t place_count;
     struct backorder_place places[]; /* as in struct backorder_places */
 };
@@ -79,6 +80,8 @@ struct level_orders {
     /* Scratch of one command; 0 between commands. */
     wide lent_waiting; /* of `waiting`, of holds that are being replaced */
     wide lost;         /* sound units that left without being shipped */
+    wide
+        sold; /* level 5: units that a reported sale has taken, perhaps from other orders */
     /* What released lines leave to the line that replaces them. */
     struct backorder_place *vacated; /* sequence 0: units without a place */
     size_t vacated_count;
@@ -110,6 +113,7 @@ struct order_step {
     int64_t
         occurred_ms; /* for the items that are being made, as is the next; not stored */
     bool on_hand_stays;
+    struct slice fact_id; /* likewise */
     /* Level 3. The quote for the added units or, at the shard of a promotion, its uses in that. */
     struct slice prices;
     int64_t expire_by_ms;  /* at the shard of a SKU, from its PREPARE; not stored */
@@ -184,6 +188,13 @@ static inline int64_t backorder_units(const struct line_stock *stock)
 {
     return stock->waiting != NULL ? stock->waiting->units : 0;
 }
+/* Level 5. The line had its units until they were sold elsewhere. It keeps the rights of such a line: it may ship
+ * whatever is on hand, and gets arriving units before carts and the safety stock do. */
+static inline bool backorder_is_displaced(const struct backorder *waiting)
+{
+    return waiting->place_count == 1 && waiting->places[0].sequence == 0;
+}
+
 struct slice backorder_channel(const struct backorder *waiting);
 void backorder_set(struct backorder *waiting, int64_t units, bool committed);
 /* Gives the line places in its level's queue; it has none. */
@@ -349,6 +360,16 @@ void hold_details_hear(struct inventory *inventory, struct hold_row *hold,
 /* --- order_record.c, order_key.c, order_fact.c: recorded orders -------------------------------- */
 void order_record(struct inventory *inventory, const struct inventory_order *command,
                   struct arena *arena, struct inventory_outcome *out);
+struct order_plan;
+struct order_statement;
+/* record_items.c */
+struct order_step order_record_step(const struct inventory *inventory,
+                                    struct hold_row *hold, const struct order_plan *plan,
+                                    int64_t prepare_ms, struct arena *arena);
+/* `out->hold` is the view that the plan was made from. */
+void order_record_begin(struct inventory *inventory, struct hold_row *hold,
+                        const struct order_plan *plan, int64_t prepare_ms,
+                        struct arena *arena, struct inventory_outcome *out);
 /* Carries out a step that has a statement. */
 void order_record_apply(struct inventory *inventory, const struct order_step *step);
 /* Whether a loaded step can be carried out on this hold. */
@@ -376,6 +397,20 @@ void order_fact_open(struct inventory *inventory, const struct inventory_order_i
                      struct hold_moved line);
 void order_fact_unreturn(struct inventory *inventory, const struct order_step *step,
                          const struct inventory_order_item *item);
+
+/* --- hold_reports.c: the reports in a hold's details (level 5) -------------------------------- */
+
+/* Before the step is carried out: the packed reports with its facts. Empty if they stay as they are. */
+struct slice hold_reports_follow(const struct inventory *inventory,
+                                 const struct order_step *step, struct arena *arena);
+/* Gives the details the reports of a decided statement. */
+void hold_reports_record(const struct order_step *step,
+                         const struct order_statement *after,
+                         struct order_details *details, struct arena *arena);
+/* Handles a command with a fact id if the order may have its units already. Returns whether it did. */
+bool hold_reports_identify(struct inventory *inventory, struct hold_row *hold,
+                           const struct inventory_order *command, struct arena *arena,
+                           struct inventory_outcome *out);
 
 /* --- order_archive.c: shipped orders that have left memory ----------------------------------- */
 /* `out_copy` may be NULL. Reads the store. */

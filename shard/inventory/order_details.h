@@ -15,6 +15,14 @@
 #include "shard/inventory/command.h"
 #include "shard/inventory/money.h"
 
+/* Level 5. A line of money alone, such as postage, has this SKU id and no units. */
+#define ORDER_MONEY_SKU "(money)"
+
+static inline bool order_line_is_money(struct slice sku_id, int64_t units)
+{
+    return units == 0 && slice_equal(sku_id, slice_from_string(ORDER_MONEY_SKU));
+}
+
 /* Units that cost the same. */
 struct value_piece {
     int64_t units;
@@ -31,6 +39,7 @@ struct line_details {
     bool priced; /* the amounts are known */
     bool added;  /* by an edit, an exchange or a merge */
     int64_t refunded;
+    int64_t credit; /* level 5: refunded beyond what the line was paid */
     struct value_piece
         *pieces; /* what is neither cancelled nor returned, the cheapest first */
     uint32_t piece_count;
@@ -57,6 +66,8 @@ struct order_details {
     uint64_t version;
     int64_t end_ms;       /* as recorded, for callers; 0: the hold's own */
     struct slice context; /* of its first quote; only RPC handlers read it */
+    struct slice reports; /* level 5; see order_reports.h */
+    bool edited;          /* in Souk, since those were merged */
     char currency[4];     /* empty: no line is priced */
     int64_t minor_unit;   /* in nanos */
     struct line_details *lines;
@@ -104,6 +115,7 @@ struct line_money {
     bool priced;
     int64_t paid;
     int64_t refunded;
+    int64_t credit; /* among `refunded` */
 };
 /* A kit's line has the sum of its parts'. */
 struct line_money order_line_money(const struct inventory_hold *hold,

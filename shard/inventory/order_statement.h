@@ -13,6 +13,8 @@
 #define SOUK_SHARD_INVENTORY_ORDER_STATEMENT_H
 
 #include "shard/inventory/order_details.h"
+#include "shard/inventory/order_facts.h"
+#include "shard/inventory/outcome.h"
 
 struct inventory;
 
@@ -47,7 +49,30 @@ struct stated_line {
     uint16_t kit_role; /* a caller marks only parts */
     uint32_t id;       /* 0: the order's own */
     uint32_t asked;    /* the caller's line */
+    /* Level 5. */
+    bool inherits_refund; /* from the order, because the line has no total */
+    int64_t
+        baseline; /* the default refund when `refunded` was set, which follows its changes */
+    struct fact_list facts; /* not stored */
 };
+
+/* A counter of the line. Inspected units count as sellable. */
+static inline int64_t stated_units(const struct stated_line *line, enum fact_kind kind)
+{
+    const int64_t *units = line->units;
+    const int64_t of_kind[FACT_KINDS] = {[FACT_SHIPPED] = units[STATED_SHIPPED],
+                                         [FACT_SELLABLE] = units[STATED_RETURNED] -
+                                                           units[STATED_LOST] -
+                                                           units[STATED_DAMAGED],
+                                         [FACT_DAMAGED] = units[STATED_DAMAGED],
+                                         [FACT_LOST] = units[STATED_LOST]};
+    return of_kind[kind];
+}
+
+static inline bool stated_is_money(const struct stated_line *line)
+{
+    return order_line_is_money(line->sku_id, line->units[STATED_QUANTITY]);
+}
 
 struct order_statement {
     struct slice source;
@@ -77,12 +102,28 @@ struct order_statement {
     uint64_t replay_step; /* orders its states, which may all have one version */
     struct slice owner;
     struct slice details; /* as the order had them; a line's are at its `asked` */
+
+    /* Level 5; see order_reports.h. */
+    bool merges;         /* with the order's other reports; else it replaces them */
+    bool speaks_for_all; /* it names no reporter and no fact */
+    bool sells;          /* it has lines, and is the source's or has totals */
+    bool late;           /* the order has a newer version of this reporter; not stored */
+    bool has_refund;     /* of the whole order */
+    int64_t refund;
+    struct slice reporter;
+    uint64_t digest; /* of what the caller has stated; 0: unknown */
+    struct fact_list facts;
+    struct fact_list
+        stock;            /* available units by SKU and location, for lines without one */
+    struct slice copied;  /* from an export: order_reports_export of the original */
+    struct slice reports; /* in a plan: all of the order's, packed */
 };
 
 /* The arenas of these functions must have no limit. */
 
 struct slice order_statement_pack(const struct order_statement *statement,
                                   struct arena *arena);
+void order_statement_wire(struct wire *wire, struct order_statement *statement);
 /* CHECKSUM also if the counts or amounts of a line are impossible. */
 MUST_USE enum status order_statement_decode(struct slice bytes, struct arena *arena,
                                             struct order_statement *out);
@@ -90,9 +131,24 @@ MUST_USE enum status order_statement_decode(struct slice bytes, struct arena *ar
 MUST_USE enum status order_statement_check(const struct order_statement *statement,
                                            struct problem *problem);
 
+/* An error about a field of one of the caller's lines, shipments or returns. */
+enum status order_line_refuse(const struct stated_line *line, enum status status,
+                              const char *name, const char *message,
+                              struct problem *problem);
+enum status order_fact_refuse(const struct order_fact *fact, enum status status,
+                              const char *name, const char *message,
+                              struct problem *problem);
+
 /* Whether a shard at this feature level knows all that the statement uses. */
 bool order_statement_supported(const struct order_statement *statement,
                                uint32_t feature_level);
+
+/* Takes a discount on the whole order off the totals of its lines. */
+MUST_USE enum status order_statement_discount(struct order_statement *statement,
+                                              int64_t discount, struct problem *problem);
+/* Tells a repeat from another change. It leaves out the buyer, and the request's options. */
+uint64_t order_statement_digest(const struct order_statement *statement,
+                                struct arena *arena);
 
 /* Returns NULL for an unknown SKU. */
 typedef const struct inventory_sku *order_sku_lookup(void *context, struct slice sku_id);
@@ -104,6 +160,19 @@ MUST_USE enum status order_statement_complete(struct order_statement *statement,
                                               struct arena *arena,
                                               struct problem *problem);
 
+/* Replaces each fact of a kit with those of its parts. `lookup` may be NULL. */
+MUST_USE enum status order_facts_complete(struct order_statement *statement,
+                                          const struct inventory_hold *order,
+                                          order_sku_lookup *lookup, void *context,
+                                          struct arena *arena, struct problem *problem);
+
+/* The units by which SKUs that ship without a location exceed the order's, with the location of those. A single
+ * unit of a new SKU is left out, because it cannot be split. */
+struct inventory_hold_line *
+order_statement_unlocated(const struct order_statement *statement,
+                          const struct inventory_hold *order, struct arena *arena,
+                          uint32_t *out_count);
+
 /* --- order_plan.c ------------------------------------------------------------------------- */
 
 /* Whether the hold is an order of another number. */
@@ -113,6 +182,21 @@ bool order_is_other(const struct inventory_hold *hold,
 bool order_is_current(const struct inventory_hold *hold,
                       const struct order_statement *statement);
 
+/* The reporter's stored version, and the digest of that statement. */
+struct order_version {
+    uint64_t version;
+    uint64_t digest;
+    bool sells;
+};
+struct order_version order_version_of(const struct inventory_hold *hold,
+                                      struct slice reporter);
+
+struct stated_line order_stated_line(const struct inventory_hold *hold,
+                                     const struct order_details *details, uint32_t index);
+/* Returns the statement's line for each of these earlier ones, or FACT_NO_LINE. */
+uint32_t *order_lines_match(const struct stated_line *lines, uint32_t line_count,
+                            const struct order_statement *statement, struct arena *arena);
+
 /* The statement that restores this order, without its buyer. It borrows from the hold. */
 struct order_statement order_statement_of(const struct inventory_hold *hold,
                                           struct arena *arena);
@@ -121,6 +205,10 @@ struct order_statement order_statement_of(const struct inventory_hold *hold,
 struct order_plan {
     struct stated_line *before;
     struct order_statement after;
+    /* If the statement merges. */
+    struct fact_list undone, done; /* shipments first */
+    bool unchanged; /* a late version has taught nothing, and the rest is unset */
+    enum inventory_field fault; /* or none */
 };
 void order_plan_make(const struct inventory_hold *hold,
                      const struct order_statement *statement, struct arena *arena,

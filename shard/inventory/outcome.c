@@ -69,6 +69,12 @@ static const struct {
      "lines: the hold's prices depend on units that these leave out; quote them and "
      "replace the hold, or create a new one if it has expired; or commit all and cancel "
      "the rest"},
+    {STATUS_INVALID, INVENTORY_FIELD_CURRENCY,
+     "order: another reporter has stated it in another currency; use that one"},
+    {STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_FACTS,
+     "order: it would have over 256 reporters, or over 50,000 shipments and returns; "
+     "split it"},
+
     {STATUS_INVALID, INVENTORY_FIELD_QUOTE_TOTALS,
      "quote_token: the order has totals, so added units need a quote with totals in its "
      "currency; call QuotePrices with order_id, or set even_exchange"},

@@ -172,6 +172,9 @@ static inline uint64_t price_earns_tag(struct slice promotion)
 /* The first line that has totals. False: there is none. `prices` may be empty. */
 bool prices_find_totals(struct slice prices, struct price_item *out_line);
 
+/* merge_price.c. What a hold with the prices `own` takes over of a merged cart's: its lines, without uses. May be empty. */
+struct slice merge_prices(struct slice own, struct slice merged, struct arena *arena);
+
 /* --- order_value.c: what the units of a hold cost ------------------------------------------- */
 
 /* The kept units of one line. */

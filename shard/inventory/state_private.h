@@ -334,6 +334,7 @@ struct inventory {
     uint64_t hold_sequence;
     uint64_t end_sequence;
     uint64_t indexed_from; /* the ledger's index covers entries from here; 0: none */
+    uint64_t folded_from;  /* likewise, for lots in any case */
     struct ancestry ancestry;
     /* counters */
     uint64_t level_count;

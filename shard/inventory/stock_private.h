@@ -50,6 +50,8 @@ struct level_change {
     struct inventory_hold_id hold_id;
     struct slice channel;  /* of the hold */
     bool keeps_allotments; /* although it names a hold */
+    bool unreturns;        /* the units go back to their order, at `shipped_from` */
+    bool replayed;         /* from a journal, which has its net effect */
     bool always;           /* a movement is written even if no bucket changes */
     int64_t occurred_ms;   /* 0: undated */
     uint32_t values; /* buckets (1u << bucket) that level_history_value has recorded */

@@ -130,6 +130,7 @@ struct inventory_level {
     int64_t buckets[STOCK_BUCKET_COUNT]; /* none is ever negative */
     int64_t available; /* on_hand - held - committed - damaged - qc - safety_stock */
     int64_t shortfall; /* both cut to what int64 holds */
+    int64_t deficit;   /* level 5: of on_hand, which is then 0 */
     uint64_t etag;
     int64_t update_ms;
     const struct inventory_allotment *allotments; /* by channel */
@@ -346,5 +347,13 @@ MUST_USE enum status inventory_hold_id_parse(struct slice text,
  * ETAG_MISMATCH, since no row has such an etag. */
 void inventory_etag_format(uint64_t etag, char out_text[INVENTORY_ETAG_TEXT_BYTES + 1]);
 MUST_USE enum status inventory_etag_parse(struct slice text, uint64_t *out_etag);
+
+/* An encoded level has its deficit as a negative on_hand. */
+static inline void inventory_level_set_balance(struct inventory_level *level,
+                                               int64_t balance)
+{
+    level->buckets[STOCK_BUCKET_ON_HAND] = balance > 0 ? balance : 0;
+    level->deficit = balance >= 0 ? 0 : balance == INT64_MIN ? INT64_MAX : -balance;
+}
 
 #endif

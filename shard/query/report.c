@@ -257,7 +257,8 @@ static void scan_sales(struct scan *scan, struct report_customer *out)
     for (size_t i = 0; i < scan->count; i++) {
         const struct activity_event *event = &scan->events[i];
         struct customer_money revenue = {0};
-        if (event->sku_id.size == 0 || event->at_ms < scan->seen.first_ms ||
+        if (event->sku_id.size == 0 || event->value.flags & SALE_MONEY ||
+            event->at_ms < scan->seen.first_ms ||
             !activity_next_spend(event, 1, &revenue)) {
             continue;
         }

@@ -99,7 +99,7 @@ enum status serve_lots(struct query_context *context, const struct lot_query *re
 /* clang-format off */
 CODEC(sourcing_option, SourcingOption, struct sourcing_offer,
     (NUMBER, line) (BYTES, location_id, option.location_id) (NUMBER, priority, option.priority)
-    (NUMBER, distance_m, option.distance_m))
+    (NUMBER, distance_m, option.distance_m) (NUMBER, units, option.units))
 
 QUERY_CODEC(sourcing_options, SourcingOptions, sourcing_offers,
     (LIST, options, offers, count, UINT32_MAX, sourcing_option))
@@ -121,7 +121,7 @@ enum status serve_sourcing(struct query_context *context, const struct slice *re
     for (uint32_t line = 0; line < hold->line_count; line++) {
         uint32_t count =
             inventory_sourcing(context->inventory, hold, &hold->lines[line], options);
-        for (uint32_t i = 0; i < count && i < most; i++) {
+        for (uint32_t i = 0; i < count && (i < most || hold->allow_split); i++) {
             *QUERY_APPEND(context->scratch, response->offers, response->count) =
                 (struct sourcing_offer){options[i], line};
         }

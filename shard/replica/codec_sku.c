@@ -187,7 +187,7 @@ CODEC(order, Order, struct inventory_order,
     (LIST, items, items, item_count, INVENTORY_ORDER_ITEMS_MAX, order_item)
     (NUMBER, close_all) (NUMBER, lines_max) (NUMBER, prepare_ms) (BYTES, copy)
     (ENUM, all) (BYTES, to_location_id) (NUMBER, occurred_ms) (NUMBER, on_hand_stays)
-    (BYTES, prices) (NUMBER, quote_expire_ms) (NUMBER, even_exchange) (BYTES, statement) NEAR_ROWS)
+    (BYTES, prices) (NUMBER, quote_expire_ms) (NUMBER, even_exchange) (BYTES, statement) (BYTES, fact_id) NEAR_ROWS)
 
 CODEC(stock_replay, StockReplay, struct inventory_stock_replay,
     (NUMBER, key) (BYTES, page) (NUMBER, skips_failures))

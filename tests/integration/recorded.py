@@ -234,7 +234,7 @@ def a_fee_is_not_refunded_by_the_next_return(cluster):
 def a_later_version_corrects_the_lot(cluster):
     cluster.UpsertSku(sku={"sku_id": "MILK", "lot_tracking": "LOT_TRACKING_LOTS"})
     for lot in "L1", "L2":
-        cluster.AdjustStock(adjustment={"sku_id": "MILK", "location_id": "a", "quantity": 5, "lot": lot})
+        cluster.AdjustStock(adjustment={"sku_id": "MILK", "location_id": "a", "quantity": 5, "lot": lot, "occurred_time": ago(1)})
     for version, (lot, left) in enumerate((("", [3, 5]), ("L2", [5, 3]), ("", [5, 3]), ("L1", [3, 5])), 1):
         state(cluster, "milk", version, [line("MILK", 2, shipped=2, lot=lot)])
         assert [each.on_hand for each in cluster.ListLots(sku_id="MILK").lots] == left, version

@@ -250,7 +250,8 @@ def a_smaller_line_does_not_keep_the_price_of_a_tier():
 
 def a_return_of_an_unpriced_unit_has_no_refund():
     apply()
-    priced, merged = (hold(cart, quote(cart, totals=True)) for cart in ({"TV": 2}, {"TV": 1, "MUG": 1, "BOX": 1}))
+    priced = hold({"TV": 2}, quote({"TV": 2}, totals=True))
+    merged = shop.CreateHold(lines=lines({"TV": 1, "MUG": 1, "BOX": 1})).hold
     shop.MergeHolds(hold_id=priced.hold_id, from_hold_id=merged.hold_id)
     commit(priced, {})
     shop.FulfilHold(hold_id=priced.hold_id)

@@ -33,7 +33,7 @@ const description = (sku) => [
 
 const levelTable = (levels) => (levels.length === 0 ? empty("No stock levels") : table(
   ["Location", "#On hand", "#Held", "#Committed", "#Incoming", "#Available"],
-  levels.map((level) => [level.location_id,
+  levels.map((level) => [level.deficit > 0 ? `${level.location_id} (deficit of ${count(level.deficit)})` : level.location_id,
     ...["on_hand", "held", "committed", "incoming", "available"].map((key) => count(level[key]))])));
 
 const priceTable = (prices) => table(["List", "#From units", "Valid", "#Price", "#Cost"], prices.map((each) => [

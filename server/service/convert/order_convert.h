@@ -29,7 +29,7 @@ MUST_USE enum status intake_hold_details(const Souk__V1__CreateHoldRequest *requ
 void reply_hold_details(struct reply *reply, const struct inventory_hold *hold,
                         Souk__V1__Hold *message);
 void reply_order_differences(struct reply *reply, const struct inventory_hold *hold,
-                             const struct order_plan *plan, bool other_buyer,
+                             const struct order_plan *plan, bool other_buyer, bool stock,
                              Souk__V1__RecordOrderResponse *response);
 
 #endif

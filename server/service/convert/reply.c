@@ -368,6 +368,7 @@ Souk__V1__StockLevel *reply_level(struct reply *reply,
     message->location_id = reply_text(reply, level->location_id);
     message->available = level->available;
     message->shortfall = level->shortfall;
+    message->deficit = level->deficit;
     message->etag = reply_etag(reply, level->etag);
     message->update_time = reply_time(reply, level->update_ms);
     if (level->allotment_count > 0) {

@@ -6,6 +6,7 @@
 #include "server/service/convert/order_convert.h"
 #include "server/service/convert/reply_fields.h"
 #include "shard/base/currency.h"
+#include "shard/inventory/order_reports.h"
 #include "shard/inventory/order_restate.h"
 #include "shard/inventory/prices.h"
 
@@ -24,6 +25,10 @@ static REPLY_FIELDS(reply_line_sale, line_details, LineSale, line_sale,
 
 static REPLY_FIELDS(reply_difference, stated_line, OrderDifference, order_difference,
     (TEXT, reference) (TEXT, sku_id) (TEXT, location_id))
+    
+static REPLY_FIELDS(reply_fact, order_fact, OrderFact, order_fact,
+    (TEXT, id) (TEXT, sku_id) (NUMBER, quantity) (TIME, time, time_ms) (TEXT, location_id) (TEXT, reference)
+    (TEXT, lot, trace.lot) (TEXT, reporter) (NUMBER, version))
     /* clang-format on */
 
     static Souk__V1__Money *reply_order_amount(struct reply *reply,
@@ -103,6 +108,58 @@ static Souk__V1__Totals *reply_order_totals(struct reply *reply,
     return totals;
 }
 
+static void reply_facts(struct reply *reply, const struct inventory_hold *hold,
+                        const struct order_details *details, struct arena *scratch,
+                        Souk__V1__Hold *message)
+{
+    struct order_reports reports;
+    order_reports_of(hold, scratch, &reports);
+    const struct slice state = order_reports_export(hold, scratch);
+    message->report_state.data = state.size > 0 ? reply_alloc(reply, state.size) : NULL;
+    if (message->report_state.data != NULL) {
+        memcpy(message->report_state.data, state.data, state.size);
+        message->report_state.len = state.size;
+    }
+    wide_money(*units)[2] = arena_zalloc(scratch, (hold->line_count + 1) * sizeof *units);
+    REPLY_ROOM(reply, message->shipments, reports.applied.count);
+    REPLY_ROOM(reply, message->returns, reports.applied.count);
+    FACTS_EACH (fact, reports.applied) {
+        const struct order_statement *report =
+            order_report_find(&reports, fact->reporter);
+        if (fact->quantity == 0 || report == NULL ||
+            (fact_is_counted(fact) && fact->reporter.size == 0)) {
+            continue;
+        }
+        /* The response to a retry has the counts of its first attempt. */
+        const struct inventory_hold_line *line = &hold->lines[fact->line];
+        wide_money *shown = &units[fact->line][fact_returns(fact)];
+        *shown += fact->unsold ? 0 : fact->quantity;
+        if (*shown >
+            (fact_returns(fact) ? line->returned : inventory_line_shipped(line))) {
+            continue;
+        }
+        fact->version = report->version;
+        fact->reporter = fact->reporter.size > 0 ? fact->reporter : details->source;
+        fact->version = fact->reporter.size > 0 ? fact->version : 0;
+        fact->location_id = fact->location_id.size > 0
+                                ? fact->location_id
+                                : hold->lines[fact->line].location_id;
+        Souk__V1__OrderFact *out = reply_fact(reply, fact);
+        const size_t serials =
+            (size_t)serials_in_common(fact->trace.serials, fact->trace.serials);
+        if (reply->failed) {
+            return;
+        }
+        out->condition = (Souk__V1__ReturnCondition)fact->kind;
+        out->refund =
+            fact->has_refund ? reply_order_amount(reply, details, fact->refund) : NULL;
+        REPLY_EACH(reply, out, serials, serials,
+                   reply_text(reply, inventory_serial_next(&fact->trace.serials)));
+        *(fact_returns(fact) ? &message->returns[message->n_returns++]
+                             : &message->shipments[message->n_shipments++]) = out;
+    }
+}
+
 void reply_hold_details(struct reply *reply, const struct inventory_hold *hold,
                         Souk__V1__Hold *message)
 {
@@ -131,9 +188,15 @@ void reply_hold_details(struct reply *reply, const struct inventory_hold *hold,
                               inventory_line_cancelled(line, hold->state),
                               line->returned);
         }
+        if (sold && order_line_is_money(line->sku_id, line->granted)) {
+            message->lines[i]->sku_id = reply_string(reply, "");
+        }
         if (sold) {
             reply_sold_line(reply, hold, &details, i, message->lines[i]);
         }
+    }
+    if (details.reports.size > 0) {
+        reply_facts(reply, hold, &details, &scratch, message);
     }
     if (details.minor_unit != 0 && order_details_head(hold->details).valued) {
         reply_quoted_refunds(reply, hold, &details, message);
@@ -174,6 +237,8 @@ static void difference_add(struct reply *reply, const struct stated_line *line,
                                                 : NULL;
     if (difference != NULL) {
         difference->field = reply_string(reply, field);
+        difference->sku_id =
+            stated_is_money(line) ? reply_string(reply, "") : difference->sku_id;
         difference->stored = reply_text(reply, slice_from_string(stored));
         difference->stated = reply_text(reply, slice_from_string(stated));
         response->differences[response->n_differences++] = difference;
@@ -187,8 +252,43 @@ static const char *difference_time(int64_t time_ms, char out[VALUE_TEXT_BYTES])
     return strftime(out, VALUE_TEXT_BYTES, "%Y-%m-%dT%H:%M:%SZ", &fields) > 0 ? out : "";
 }
 
+static const char *difference_text(struct reply *reply, struct slice text)
+{
+    const char *copy = reply_text(reply, text);
+    return copy != NULL ? copy : "";
+}
+
+/* Units that only the order has, or only the statement. The counters of lines are compared by themselves, unless `all`. */
+static void difference_facts(struct reply *reply, const struct order_plan *plan,
+                             bool stored, bool all,
+                             Souk__V1__RecordOrderResponse *response)
+{
+    static const char *const conditions[FACT_KINDS] = {"", "", " to inspect", " damaged",
+                                                       " lost"};
+    const struct fact_list facts = stored ? plan->undone : plan->done;
+    FACTS_EACH (fact, facts) {
+        struct stated_line line = plan->after.lines[fact->line];
+        struct slice serials = fact->trace.serials;
+        const struct slice trace =
+            serials.size > 0 ? inventory_serial_next(&serials) : fact->trace.lot;
+        char text[4 * INVENTORY_REFERENCE_BYTES_MAX], time[VALUE_TEXT_BYTES];
+        if (!all && (fact_is_counted(fact) || plan->after.speaks_for_all)) {
+            continue;
+        }
+        line.location_id = fact->location_id;
+        (void)snprintf(text, sizeof text, "%s%s%" PRId64 "%s%s%s at %s",
+                       difference_text(reply, fact->id), fact->id.size > 0 ? ": " : "",
+                       fact->quantity, conditions[fact->kind],
+                       trace.size > 0 ? " of " : "", difference_text(reply, trace),
+                       fact->time_ms != 0 ? difference_time(fact->time_ms, time)
+                                          : "an unknown time");
+        difference_add(reply, &line, fact_returns(fact) ? "return" : "shipment",
+                       stored ? text : "", stored ? "" : text, response);
+    }
+}
+
 void reply_order_differences(struct reply *reply, const struct inventory_hold *hold,
-                             const struct order_plan *plan, bool other_buyer,
+                             const struct order_plan *plan, bool other_buyer, bool stock,
                              Souk__V1__RecordOrderResponse *response)
 {
 #define FIELD_NAME(name, field) #field,
@@ -197,15 +297,19 @@ void reply_order_differences(struct reply *reply, const struct inventory_hold *h
 #undef FIELD_NAME
     const Souk__V1__Totals *totals =
         response->order != NULL ? response->order->totals : NULL;
-    response->differences =
-        reply_alloc(reply, ((size_t)LINE_FIELDS_COMPARED * plan->after.line_count +
-                            ORDER_FIELDS_COMPARED) *
-                               sizeof(void *));
+    response->differences = reply_alloc(
+        reply, ((size_t)LINE_FIELDS_COMPARED * plan->after.line_count +
+                plan->undone.count + plan->done.count + ORDER_FIELDS_COMPARED) *
+                   sizeof(void *));
     for (uint32_t i = 0; i < plan->after.line_count; i++) {
         const struct stated_line *had = &plan->before[i], *line = &plan->after.lines[i];
         /* The other counts of a kit follow from its parts, and a missing line has none to compare. */
-        const bool whole = line->kit_role != KIT_ROLE_KIT && i < hold->line_count &&
-                           line->units[STATED_QUANTITY] > 0;
+        const bool whole =
+            line->kit_role != KIT_ROLE_KIT &&
+            ((i < hold->line_count && line->units[STATED_QUANTITY] > 0) ||
+             ((line->units[STATED_QUANTITY] | had->units[STATED_QUANTITY]) == 0 &&
+              line->paid - line->refunded != had->paid - had->refunded &&
+              plan->after.merges));
         for (unsigned field = 0;
              field < (whole ? LINE_FIELDS_COMPARED : 1) && !reply->failed; field++) {
             char stored[VALUE_TEXT_BYTES], stated[VALUE_TEXT_BYTES];
@@ -216,6 +320,8 @@ void reply_order_differences(struct reply *reply, const struct inventory_hold *h
             difference_add(reply, line, fields[field], stored, stated, response);
         }
     }
+    difference_facts(reply, plan, true, stock, response);
+    difference_facts(reply, plan, false, stock, response);
     const struct stated_line no_line = {0};
     char times[2][VALUE_TEXT_BYTES];
     if (plan->after.order_ms != 0 &&

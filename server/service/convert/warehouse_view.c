@@ -35,6 +35,19 @@ static bool price_foreign(const struct warehouse *warehouse, const Souk__V1__Hol
     return false;
 }
 
+static void facts_keep_own(const struct warehouse *warehouse, Souk__V1__OrderFact **facts,
+                           size_t *count)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < *count; i++) {
+        if (!line_foreign(warehouse,
+                          &(Souk__V1__HoldLine){.location_id = facts[i]->location_id})) {
+            facts[kept++] = facts[i];
+        }
+    }
+    *count = kept;
+}
+
 Souk__V1__Hold *warehouse_reply_hold(const struct warehouse *warehouse,
                                      struct reply *reply,
                                      const struct inventory_hold *hold)
@@ -59,6 +72,8 @@ Souk__V1__Hold *warehouse_reply_hold(const struct warehouse *warehouse,
     }
     message->totals = kept == message->n_lines ? message->totals : NULL;
     message->n_lines = kept;
+    facts_keep_own(warehouse, message->shipments, &message->n_shipments);
+    facts_keep_own(warehouse, message->returns, &message->n_returns);
     return message;
 }
 

@@ -96,7 +96,8 @@ static enum status delivery_take(struct edge *edge,
 
 /* The responses of ReceiveDelivery and CancelDelivery have the same fields. */
 static void delivery_send(struct edge *edge, enum inventory_command_kind kind,
-                          const Souk__V1__ReceiveDeliveryResponse *received)
+                          const Souk__V1__ReceiveDeliveryResponse *received,
+                          int64_t written_off)
 {
     Souk__V1__CancelDeliveryResponse cancelled = SOUK__V1__CANCEL_DELIVERY_RESPONSE__INIT;
     if (kind == INVENTORY_DELIVERY_RECEIVE || kind == INVENTORY_DELIVERY_RECEIVE_ALL) {
@@ -105,6 +106,7 @@ static void delivery_send(struct edge *edge, enum inventory_command_kind kind,
     }
     cancelled.deliveries = received->deliveries;
     cancelled.units = received->units;
+    cancelled.written_off = written_off;
     cancelled.delivery = received->delivery;
     cancelled.level = received->level;
     cancelled.stamps = received->stamps;
@@ -141,7 +143,8 @@ static void delivery_one_done(struct edge_one *one)
     if (command->kind == INVENTORY_DELIVERY_PUT) {
         edge_reply(&one->edge, NULL, &put.base);
     } else {
-        delivery_send(&one->edge, command->kind, &ended);
+        delivery_send(&one->edge, command->kind, &ended,
+                      outcome->has_count ? outcome->count.lost : 0);
     }
 }
 
@@ -163,6 +166,7 @@ static void delivery_all_done(struct edge_many *many)
         SOUK__V1__RECEIVE_DELIVERY_RESPONSE__INIT;
     struct reply reply = {.arena = many->edge.arena};
     struct problem problem;
+    int64_t written_off = 0;
     if (edge_many_fenced_halfway(many) ||
         edge_failed(&many->edge, scatter_status(&many->scatter))) {
         return;
@@ -171,6 +175,8 @@ static void delivery_all_done(struct edge_many *many)
         const struct inventory_count_totals *totals =
             &many->scatter.parts[p]->outcomes[0].inventory.count;
         response.deliveries += totals->lines;
+        written_off += totals->lost < INT64_MAX - written_off ? totals->lost
+                                                              : INT64_MAX - written_off;
         if (__builtin_add_overflow(response.units, totals->found, &response.units)) {
             response.units = INT64_MAX;
         }
@@ -186,7 +192,7 @@ static void delivery_all_done(struct edge_many *many)
         edge_fail_memory(&many->edge);
     } else {
         edge_many_write_trailers(many);
-        delivery_send(&many->edge, command->kind, &response);
+        delivery_send(&many->edge, command->kind, &response, written_off);
     }
 }
 

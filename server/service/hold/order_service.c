@@ -7,6 +7,7 @@
 #include "server/service/convert/intake.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/price/quote_token.h"
+#include "shard/inventory/level_rules.h"
 #include "shard/inventory/order_details.h"
 
 HOLD_CHANGE_REPLY(fulfil_hold, FulfilHold)
@@ -145,6 +146,15 @@ static enum status order_take(struct edge *edge, const struct order_lines *lines
     return STATUS_OK;
 }
 
+static enum status order_take_id(const struct service *service, const char *field,
+                                 const char *id, struct inventory_order *out,
+                                 struct problem *problem)
+{
+    TRY(id[0] != '\0' ? service_require_level(service, RULE_ORDER_REPORTS, field, problem)
+                      : STATUS_OK);
+    return check_text(field, id, INVENTORY_REFERENCE_BYTES_MAX, &out->fact_id, problem);
+}
+
 static enum status order_propose(struct edge_one *one, struct inventory_command *command,
                                  const struct order_lines *lines, edge_finish *finish,
                                  struct problem *problem)
@@ -209,7 +219,7 @@ RPC_INTAKE(FulfilHold, edge_one, one)
                                       .level = FEATURE_LEVEL_2,
                                       .occurred_time = request->occurred_time};
     bool whole = request->n_lines == 0 && !request->already_deducted &&
-                 request->occurred_time == NULL;
+                 request->occurred_time == NULL && request->shipment_id[0] == '\0';
     struct inventory_command command = {.kind = whole ? INVENTORY_HOLD_FULFIL
                                                       : INVENTORY_ORDER_CHANGE};
     TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
@@ -219,6 +229,8 @@ RPC_INTAKE(FulfilHold, edge_one, one)
         hold_propose(one, &command, fulfil_hold_done);
         return STATUS_OK;
     }
+    TRY(order_take_id(service, "shipment_id", request->shipment_id, &command.order,
+                      problem));
     if (warehouse_of(edge->rpc) != NULL) {
         /* It has named lines. No error may reveal the state of another warehouse's order. */
         return order_read_first(one, &command, &lines, INVENTORY_QUERY_HOLD,
@@ -227,6 +239,11 @@ RPC_INTAKE(FulfilHold, edge_one, one)
     command.order.close_all = request->n_lines == 0 && request->already_deducted;
     command.order.all =
         request->n_lines == 0 && !request->already_deducted ? ORDER_SHIP : 0;
+    if (command.order.fact_id.size >
+        0) { /* a late repeat may find the order ended and out of memory */
+        return order_read_first(one, &command, &lines, INVENTORY_QUERY_ORDER,
+                                fulfil_hold_done, problem);
+    }
     return order_propose(one, &command, &lines, fulfil_hold_done, problem);
 }
 
@@ -379,6 +396,7 @@ RPC_INTAKE(ReturnHold, edge_one, one)
                                         .order.even_exchange = request->even_exchange};
     TRY(EDGE_IDENTITY(edge, request, &command.identity, problem));
     TRY(hold_change_begin(one, &command, request->hold_id, problem));
+    TRY(order_take_id(service, "return_id", request->return_id, &command.order, problem));
     if (exchanges) {
         TRY(order_check_exchange(edge->rpc, request, problem));
     }

@@ -7,7 +7,9 @@
 #include "server/service/convert/order_convert.h"
 #include "server/service/hold/hold_change.h"
 #include "server/service/hold/recording.h"
+#include "shard/base/mutant.h"
 #include "shard/inventory/kit.h"
+#include "shard/inventory/order_reports.h"
 #include "shard/query/orders.h"
 #include "shard/replica/command.h"
 
@@ -55,7 +57,7 @@ static const struct inventory_sku *record_sku(void *context, struct slice sku_id
     return at < recording->sku_count ? recording->skus[at] : NULL;
 }
 
-static void record_want_sku(struct recording *recording, struct slice sku_id)
+void record_want_sku(struct recording *recording, struct slice sku_id)
 {
     struct arena *arena = recording->scatter.arena;
     const uint32_t count = recording->sku_count;
@@ -106,7 +108,7 @@ static struct shard_request *record_read_key(struct recording *recording,
     return part;
 }
 
-static void record_read(struct recording *recording, struct inventory_hold_id id)
+void record_read(struct recording *recording, struct inventory_hold_id id)
 {
     struct scatter *scatter = &recording->scatter;
     if (++recording->rounds > RECORD_ROUNDS_MAX) {
@@ -190,11 +192,19 @@ void record_reply(struct recording *recording, const struct inventory_hold *orde
         response.order = reply_hold(&reply, order);
         response.backordered = record_backordered(order);
     }
-    if (existed && recording->request->compare_only) {
+    if (existed && recording->compares) {
         struct order_plan plan;
+        const bool asked = recording->request->compare_only;
+        recording->complete.overwrite =
+            asked; /* so that changes in Souk alone are listed */
         order_plan_make(before, &recording->complete, reply.arena, &plan);
-        reply_order_differences(&reply, before, &plan, recording->other_buyer, &response);
+        reply_order_differences(&reply, before, &plan, recording->other_buyer,
+                                recording->request->compare_stock, &response);
+        if (!asked && response.n_differences == 0) {
+            reply_order_differences(&reply, before, &plan, false, true, &response);
+        }
     }
+    response.duplicate = recording->duplicate;
     response.stamp = reply_stamp(&reply, stamp);
     response.pending_shards = (uint64_t *)(uintptr_t)recording->run.pending_shards;
     response.n_pending_shards = recording->run.pending_count;
@@ -220,6 +230,15 @@ static void record_decided(struct hold_run *run)
     } else if (outcome->status == STATUS_ETAG_MISMATCH ||
                outcome->status == STATUS_STOCK_CONTENDED) {
         record_read(recording, recording->id);
+    } else if (outcome->status == STATUS_NOT_FOUND &&
+               outcome->field == INVENTORY_FIELD_FACTS &&
+               outcome->line < recording->complete.facts.count) {
+        const struct order_fact *fact = &recording->complete.facts.at[outcome->line];
+        edge_fail_not_found(&recording->edge,
+                            FIELD_PATH("%s[%u].location_id",
+                                       fact_returns(fact) ? "returns" : "shipments",
+                                       fact->asked),
+                            "location", fact->location_id, "UpsertLocation");
     } else if (outcome->status == STATUS_NOT_FOUND &&
                outcome->field == INVENTORY_FIELD_SKU_ID) {
         edge_fail_not_found(&recording->edge, FIELD_PATH("lines[%u].sku_id", line->asked),
@@ -296,7 +315,7 @@ static void record_follow_binding(struct recording *recording,
         recording->spare_prices = spare->prices;
     }
     if (spare == NULL || recording->request == NULL || recording->request->compare_only ||
-        order_details_head(spare->details).recorded ||
+        order_details_head(spare->details).recorded || !recording->stated.sells ||
         (spare->state != HOLD_STATE_HELD && spare->state != HOLD_STATE_COMMITTED)) {
         record_read(recording, recording->binding.hold_id);
         return;
@@ -361,50 +380,96 @@ static void record_compare_buyer(struct recording *recording,
     scatter_run(&recording->scatter, record_got_buyer);
 }
 
+static enum status record_complete(struct recording *recording,
+                                   const struct inventory_hold *order,
+                                   struct problem *problem)
+{
+    struct order_statement *complete = &recording->complete;
+    struct arena *arena = recording->scatter.arena;
+    *complete = recording->stated;
+    complete->read_ms = recording->read_ms;
+    complete->prices = recording->spare_prices;
+    TRY(order_statement_complete(complete, order, record_sku, recording, arena, problem));
+    return order_facts_complete(complete, order, record_sku, recording, arena, problem);
+}
+
+/* Whether an older version says that some of the order's units moved earlier. */
+static bool record_backdates(struct recording *recording,
+                             const struct inventory_hold *order)
+{
+    struct order_statement late = recording->complete;
+    struct order_plan plan;
+    late.late = true;
+    order_plan_make(order, &late, recording->scatter.arena, &plan);
+    return !plan.unchanged;
+}
+
+/* The order has this version or a newer one. Such a call succeeds even if it could not be recorded. */
+static void record_ignore(struct recording *recording, const struct inventory_hold *order)
+{
+    const struct order_statement *stated = &recording->stated;
+    const struct order_version stored = order_version_of(order, stated->reporter);
+    const bool same = stored.version == stated->version;
+    const bool complete =
+        record_complete(recording, order, &(struct problem){0}) == STATUS_OK;
+    if (order->prices.size == 0 && recording->spare_prices.size > 0) {
+        recording->complete =
+            stated->merges
+                ? (struct order_statement){.merges = true,
+                                           .overwrite = true,
+                                           .reporter = slice_from_string(REPORTER_LOCAL)}
+                : order_statement_of(order, recording->scatter.arena);
+        recording->complete.restored = false;
+        recording->complete.prices = recording->spare_prices;
+        record_apply(recording);
+        return;
+    }
+    recording->duplicate = same && stored.digest == stated->digest;
+    recording->compares = complete && same && stated->merges && !recording->duplicate;
+    if (complete && !same && stated->merges && record_backdates(recording, order)) {
+        record_apply(recording);
+    } else if (complete && same && record_backordered(order) > 0) {
+        /* The first call of this version may have failed before it had moved the missing units. */
+        recording->recorded = *order;
+        recording->stamp = recording->order_read->call.stamp;
+        record_fill_short(recording);
+    } else {
+        record_reply(recording, order, true, &recording->order_read->call.stamp);
+    }
+}
+
 static void record_state(struct recording *recording, const struct inventory_hold *order)
 {
-    const bool current = order != NULL && order_is_current(order, &recording->stated);
-    const bool compares = recording->request->compare_only;
-    /* The first call of this version may have failed before it had moved the missing units. */
-    const bool resumes =
-        current && !compares && record_backordered(order) > 0 &&
-        order_details_head(order->details).version == recording->stated.version;
+    const struct order_statement *stated = &recording->stated;
     const struct order_binding *own = recording->own_key_read->response;
     struct problem problem;
-    recording->complete = recording->stated;
-    recording->complete.read_ms = recording->read_ms;
-    recording->complete.prices = recording->spare_prices;
-    recording->ignored = current;
+    recording->compares = recording->request->compare_only;
+    recording->ignored = order != NULL && order_is_current(order, stated);
     if (order == NULL && own->recorded && !own->before_ledger) {
         record_read(recording, recording->id); /* it came or went between the two reads */
     } else if (order == NULL && own->recorded) {
         EDGE_FAIL(&recording->edge, STATUS_ALREADY_EXISTS, "order_number",
                   "order_number: this order has ended and left the ledger's retention, "
                   "so it cannot change; book returned units with AdjustStock");
-    } else if ((compares || !current || resumes) &&
-               order_statement_complete(&recording->complete, order, record_sku,
-                                        recording, recording->scatter.arena,
-                                        &problem) != STATUS_OK) {
+    } else if (recording->ignored && !recording->compares) {
+        record_ignore(recording, order);
+    } else if (order != NULL && stated->line_count == 0 && stated->reporter.size == 0 &&
+               order_version_of(order, stated->reporter).sells) {
+        EDGE_FAIL(&recording->edge, STATUS_INVALID, "lines",
+                  "lines: are required, because this would replace the source's version "
+                  "that has them; another system must name itself as the reporter");
+    } else if (record_complete(recording, order, &problem) != STATUS_OK) {
         edge_fail(&recording->edge, &problem);
-    } else if (compares && order != NULL && order->has_buyer &&
-               recording->stated.buyer.size > 0) {
+    } else if (recording->compares && order != NULL && order->has_buyer &&
+               stated->buyer.size > 0) {
         record_compare_buyer(recording, order);
-    } else if (!compares && current && order->prices.size == 0 &&
-               recording->spare_prices.size > 0) {
-        recording->complete = order_statement_of(order, recording->scatter.arena);
-        recording->complete.restored = false;
-        recording->complete.prices = recording->spare_prices;
-        record_apply(recording);
-    } else if (resumes) {
-        recording->recorded = *order;
-        recording->stamp = recording->order_read->call.stamp;
-        record_fill_short(recording);
-    } else if (compares || current) {
+    } else if (recording->compares) {
         /* Without details, the answer does not say whether it has a buyer. */
         recording->other_buyer =
-            recording->stated.buyer.size > 0 && order != NULL && order->details.size > 0;
-        record_reply(recording, order, current, &recording->order_read->call.stamp);
-    } else {
+            stated->buyer.size > 0 && order != NULL && order->details.size > 0;
+        record_reply(recording, order, recording->ignored,
+                     &recording->order_read->call.stamp);
+    } else if (!record_source(recording, order)) {
         (id_given(recording->binding.hold_id) ? record_apply : record_bind)(recording);
     }
 }
@@ -416,7 +481,10 @@ static void record_next(void *user)
     struct inventory_hold_id *bound = &recording->binding.hold_id;
     if (recording->skus_read < recording->sku_count) {
         record_read(recording, recording->id);
-    } else if (id_given(*bound) && !id_equal(*bound, recording->id)) {
+    } else if (record_resolve(recording, order)) {
+        return;
+    } else if (id_given(*bound) && !id_equal(*bound, recording->id) &&
+               !MUTANT(order_binding_ignored)) {
         record_follow_binding(recording, order);
     } else if (order != NULL && order_is_other(order, &recording->stated)) {
         /* A cart may be split into several orders. The first has its hold, and the others get their own. */
@@ -445,8 +513,12 @@ static void record_got(struct scatter *scatter)
         }
     }
     edge_continue(&recording->edge,
-                  recording->stated.line_count > RECORD_LINES_ON_LOOP_MAX, record_next,
-                  recording);
+                  recording->stated.line_count + recording->stated.facts.count +
+                          (record_order(recording) != NULL
+                               ? record_order(recording)->line_count
+                               : 0) >
+                      RECORD_LINES_ON_LOOP_MAX,
+                  record_next, recording);
 }
 
 RPC_INTAKE(RecordOrder, recording, recording)
@@ -467,7 +539,12 @@ RPC_INTAKE(RecordOrder, recording, recording)
         recording->binding.hold_id = id;
     }
     for (uint32_t i = 0; i < stated->line_count; i++) {
-        record_want_sku(recording, stated->lines[i].sku_id);
+        if (!stated_is_money(&stated->lines[i])) {
+            record_want_sku(recording, stated->lines[i].sku_id);
+        }
+    }
+    FACTS_EACH (fact, stated->facts) {
+        record_want_sku(recording, fact->sku_id);
     }
     record_read(recording, id);
     return STATUS_OK;

@@ -53,11 +53,13 @@ static bool record_may_move(const struct order_statement *statement,
                             const struct inventory_hold_line *line)
 {
     bool may = line->backordered > 0 && line->kit_role != KIT_ROLE_KIT;
+    bool stated = false;
     for (uint32_t i = 0; may && i < statement->line_count; i++) {
         may = !slice_equal(statement->lines[i].sku_id, line->sku_id) ||
               !slice_equal(statement->lines[i].location_id, line->location_id);
+        stated = stated || slice_equal(statement->lines[i].sku_id, line->sku_id);
     }
-    return may;
+    return may && stated;
 }
 
 void record_fill_short(struct recording *recording)
@@ -67,8 +69,9 @@ void record_fill_short(struct recording *recording)
            !record_may_move(&recording->complete, &order->lines[recording->short_line])) {
         recording->short_line++;
     }
-    if (recording->short_line == order->line_count ||
-        order_details_head(order->details).version != recording->stated.version ||
+    if (recording->short_line == order->line_count || !recording->stated.sells ||
+        order_version_of(order, recording->stated.reporter).version !=
+            recording->stated.version ||
         recording->run.pending_count > 0 || ++recording->moves > RECORD_MOVES_MAX) {
         record_reply(recording, order, recording->ignored, &recording->stamp);
         return;

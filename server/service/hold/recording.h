@@ -25,11 +25,17 @@ struct recording {
     uint64_t *sku_keys;
     const struct inventory_sku **skus;
     uint32_t sku_count, skus_read;
+    bool resolved; /* the ids that are no SKU's were looked up as GTINs and aliases */
+    bool sourced;  /* `stated.stock` was read, for these lines */
+    const struct inventory_hold_line *unlocated;
+
     struct order_statement complete;
     struct hold_run run;
     struct slice spare_prices; /* of a hold that the order could not adopt */
     bool ignored;              /* the version is, though the order may get those prices */
     bool other_buyer;
+    bool duplicate;
+    bool compares; /* the response has differences */
     /* Once it is recorded. */
     struct inventory_hold recorded;
     struct replica_stamp stamp;
@@ -39,10 +45,19 @@ struct recording {
 
 /* --- record_service.c ------------------------------------------------------------------------ */
 
+void record_want_sku(struct recording *recording, struct slice sku_id);
+void record_read(struct recording *recording, struct inventory_hold_id id);
 void record_propose(struct recording *recording, struct inventory_command command,
                     void (*finish)(struct hold_run *run));
 void record_reply(struct recording *recording, const struct inventory_hold *order,
                   bool ignored, const struct replica_stamp *stamp);
+
+/* --- record_lookup.c. If these return true, they have begun a round that ends with record_read. --- */
+
+/* Replaces GTINs and aliases with their SKUs. `order` may be NULL in both. */
+bool record_resolve(struct recording *recording, const struct inventory_hold *order);
+/* Reads which locations have the new units that have shipped from an unnamed one. */
+bool record_source(struct recording *recording, const struct inventory_hold *order);
 
 /* --- record_shortage.c ----------------------------------------------------------------------- */
 

@@ -79,7 +79,12 @@ void price_line_read_history(const struct price_run *run, struct price_line *lin
     if (price_history_read(line->stored, run->history, &shopper, &present, &arena,
                            &history) == STATUS_OK) {
         line->lowest = price_history_lowest(&history, present.start_ms);
-        line->prior = price_history_prior(&history, present.start_ms);
+        /* A reduction below the public price begins now, so that price is among the earlier ones. */
+        const struct inventory_money offered = offer_price(&line->offer, line->item.sku);
+        line->prior =
+            line->offer.promotion != NULL && money_less(&offered, &present.price)
+                ? line->lowest
+                : price_history_prior(&history, present.start_ms);
     }
     arena_close(&arena);
 }

@@ -118,12 +118,43 @@ static enum status quote_take_facts(struct quote *quote)
                                  &quote->shopper);
 }
 
+static enum status quote_take_account(struct quote *quote)
+{
+    struct facts account;
+
+    TRY(facts_response_unpack(quote->account->answer.response, quote->run.scatter.arena,
+                              &account));
+    facts_take_account(&quote->shopper, &account);
+
+    return STATUS_OK;
+}
+
+/* Adds that read to the round, if the visitor is linked. */
+static bool quote_ask_account(struct quote *quote)
+{
+    const struct persona_view *view =
+        quote->link != NULL && quote->link->status == STATUS_OK ? quote->link->response
+                                                                : NULL;
+    struct facts_request request = {.query = quote->query};
+    if (view == NULL || !view->persona.owned || quote->account != NULL ||
+        quote->shopper.withdrawn) {
+        return false;
+    }
+    request.query.customer = view->persona.owner;
+    request.query.wants = FACTS_ACTIVITY | (quote->query.wants & FACTS_YEAR);
+    quote->account = scatter_add(&quote->run.scatter, to_customer(view->persona.owner));
+    quote->account->status =
+        QUERY_PACK(FACTS, quote->run.scatter.arena, &quote->account->query, &request);
+    return true;
+}
+
 static enum status quote_take(struct quote *quote, const struct shard_request *call,
                               struct problem *problem)
 {
     enum status status = call->status;
     if (quote->shopper_shard_down != 0 &&
-        (call == quote->buyer || call == quote->facts)) {
+        (call == quote->buyer || call == quote->facts || call == quote->link ||
+         call == quote->account)) {
         return STATUS_OK;
     }
     if (call == quote->buyer) {
@@ -139,6 +170,9 @@ static enum status quote_take(struct quote *quote, const struct shard_request *c
         }
     } else if (call == quote->facts) {
         status = quote_take_facts(quote);
+    } else if (call == quote->account || call == quote->link) {
+        status = status == STATUS_OK && call == quote->account ? quote_take_account(quote)
+                                                               : status;
     } else if (status == STATUS_OK || status == STATUS_NOT_FOUND) {
         return quote_take_skus(quote, call, problem);
     } else if (status == STATUS_TOO_LARGE && call->item_count > 1) {
@@ -272,6 +306,10 @@ static enum status quote_ask_shopper(struct quote *quote)
                                         .now_ms = quote->visit.now_ms,
                                         .wants = wants | FACTS_LINKED,
                                         .calendar = quote->run.document->calendar};
+    if (!run->is_customer) {
+        quote->link = scatter_add(&run->scatter, to_customer(run->actor));
+        SHARD_QUERY(quote->link, PERSONA, &(struct persona_query){.actor = run->actor});
+    }
     quote->facts = scatter_add(&run->scatter, to_customer(run->actor));
     return QUERY_PACK(FACTS, run->scatter.arena, &quote->facts->query,
                       &(struct facts_request){.query = quote->query});
@@ -301,7 +339,8 @@ static void quote_got_inputs(struct scatter *scatter)
     if (quote_failed(quote, merged ? quote_ask_shopper(quote) : STATUS_OK)) {
         return;
     }
-    if (quote_ask_skus(quote) || merged) {
+    const bool linked = quote_ask_account(quote);
+    if (quote_ask_skus(quote) || merged || linked) {
         scatter_run(scatter, quote_got_inputs);
         return;
     }

@@ -34,6 +34,8 @@ struct quote {
     const struct inventory_hold *order; /* NULL: the request names none */
     struct shard_request *order_read;   /* NULL: not asked, as for the next two */
     struct shard_request *facts;
+    struct shard_request *link;    /* of a visitor */
+    struct shard_request *account; /* the facts of the customer whom that is linked to */
     struct shard_request *buyer;
     struct facts_query query;
     struct facts shopper;

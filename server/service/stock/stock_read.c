@@ -126,6 +126,14 @@ static void stock_stamp_ancestors(const struct edge_list *list, struct reply *re
 
 EDGE_LIST_ITEM(stock_level_item, levels, reply_level)
 
+static void *stock_deficit_item(const struct edge_list *list, struct reply *reply,
+                                const struct edge_page *page, uint32_t index)
+{
+    return page->answer.inventory.levels[index].deficit > 0
+               ? stock_level_item(list, reply, page, index)
+               : NULL;
+}
+
 /* The SKU that a list is about, and the fingerprint of what was asked. */
 struct stock_subject {
     struct slice ids[2]; /* the SKU, the location; either may be empty */
@@ -165,14 +173,15 @@ RPC_INTAKE(ListStockLevels, edge_list, list)
                                           .sku_ids = subject->ids,
                                           .sku_count = one ? 1 : 0,
                                           .demand.channel = channel};
-    const struct edge_listing listing = {.list = PAGE_LIST_LEVELS,
-                                         .fingerprint = subject->fingerprint,
-                                         EDGE_LIST_REQUEST(request),
-                                         .only = one ? &subject->sku_hash : NULL,
-                                         .query = query,
-                                         .count_offset = EDGE_LIST_COUNT(level_count),
-                                         .item = stock_level_item,
-                                         .amend = stock_stamp_ancestors};
+    const struct edge_listing listing = {
+        .list = PAGE_LIST_LEVELS,
+        .fingerprint = subject->fingerprint,
+        EDGE_LIST_REQUEST(request),
+        .only = one ? &subject->sku_hash : NULL,
+        .query = query,
+        .count_offset = EDGE_LIST_COUNT(level_count),
+        .item = request->deficit_only ? stock_deficit_item : stock_level_item,
+        .amend = stock_stamp_ancestors};
     return edge_list_start(list, &listing, problem);
 }
 

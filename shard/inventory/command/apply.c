@@ -21,6 +21,10 @@ void inventory_entry_begin(struct inventory *inventory,
         inventory->log_ms = position->log_ms;
     }
     inventory->dirty_shard = true;
+    if (inventory->folded_from == 0 &&
+        rule_applies(inventory, RULE_LOTS_INDEXED_FOLDED)) {
+        inventory->folded_from = inventory->movement_count > 0 ? position->index : 1;
+    }
     if (inventory->indexed_from == 0 && state_level_2(inventory)) {
         inventory->indexed_from = inventory->movement_count > 0 ? position->index : 1;
     }

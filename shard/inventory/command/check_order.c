@@ -194,6 +194,12 @@ bool check_order(const struct inventory_order *command, struct check_fault *faul
          !identifier_valid(command->to_location_id))) {
         return check_refuse(fault, INVENTORY_FIELD_OTHER, "to_location_id", "not an id");
     }
+    if (command->fact_id.size > 0 &&
+        !(rule_applies_at(fault->feature_level, RULE_ORDER_REPORTS) &&
+          check_utf8(command->fact_id, INVENTORY_REFERENCE_BYTES_MAX))) {
+        return check_refuse(fault, INVENTORY_FIELD_OTHER, "fact_id",
+                            "needs feature level 5, and at most 128 bytes");
+    }
     return check_level_2(true, "lines", fault) &&
            (command->occurred_ms == 0 || check_level_3("occurred_time", fault)) &&
            (command->all == 0 || check_level_3("lines", fault)) &&
@@ -228,6 +234,7 @@ bool check_record(const struct inventory_order *command, struct check_fault *fau
         order_statement_decode(command->statement, &arena, &statement) == STATUS_OK &&
         order_statement_check(&statement, &problem) == STATUS_OK &&
         order_statement_supported(&statement, fault->feature_level) &&
+        statement.reports.size == 0 &&
         check_utf8(statement.reference, INVENTORY_REFERENCE_BYTES_MAX) &&
         check_utf8(statement.channel, INVENTORY_ID_BYTES_MAX) &&
         (statement.buyer.size == 0 || sale_buyer_decode(statement.buyer, &buyer));

@@ -288,6 +288,7 @@ static void command_put_order(struct buffer *out, const struct inventory_order *
         }
     }
     buffer_append_slice(out, command->statement);
+    buffer_append_slice(out, command->fact_id);
     if (command->all != 0) {
         encode_u8(out, (uint8_t)command->all);
         encode_bytes(out, command->to_location_id);

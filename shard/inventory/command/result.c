@@ -99,7 +99,13 @@ bool result_has_count(struct slice result)
 
 WIRE_INLINE void result_level_wire(struct wire *wire, struct inventory_level *level)
 {
-    for (unsigned i = 1; i < STOCK_BUCKET_COUNT; i++) {
+    const uint64_t balance = wire_varint(
+        wire, (uint64_t)(level->deficit > 0 ? -level->deficit
+                                            : level->buckets[STOCK_BUCKET_ON_HAND]));
+    if (!wire_writes(wire)) {
+        inventory_level_set_balance(level, (int64_t)balance);
+    }
+    for (unsigned i = STOCK_BUCKET_ON_HAND + 1; i < STOCK_BUCKET_COUNT; i++) {
         WIRE_VARINT(wire, level->buckets[i]);
     }
     wire_i64(wire, &level->available);

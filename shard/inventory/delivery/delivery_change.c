@@ -102,6 +102,9 @@ static bool delivery_write(struct inventory *inventory, struct stock_target *tar
     int64_t more = view.quantity - view.received - incoming_share_open(share);
     share->view = view;
     share->changed = true;
+    share->transfer |= more > 0 && command->already_incoming && !command->imported &&
+                       incoming.plain != NULL &&
+                       rule_applies(inventory, RULE_TRANSFERS_KNOWN);
     bool fits = delivery_resize(&incoming, share, more, command, out);
     if (fits) {
         stock_level_make(inventory, target);
@@ -210,6 +213,16 @@ static bool delivery_unload(struct inventory *inventory, const struct delivery_r
     }
     incoming_close(&incoming);
     return fits;
+}
+
+/* The units of a transfer have left another location, so its cancellation loses them. */
+static int64_t delivery_written_off(const struct inventory *inventory,
+                                    const struct delivery_row *row, int64_t units)
+{
+    return row->origin.transfer && !delivery_receives(inventory) &&
+                   rule_applies(inventory, RULE_TRANSFERS_KNOWN)
+               ? units
+               : 0;
 }
 
 /* Frees the row, and tells what has become of the delivery. False: as for delivery_unload. */
@@ -328,6 +341,7 @@ void delivery_end(struct inventory *inventory,
         (excess.delta > 0 && !delivery_excess_fits(inventory, row, &excess, out))) {
         return;
     }
+    const int64_t lost = delivery_written_off(inventory, row, units);
     if (!delivery_take(inventory, row, units, &ordered, &view)) {
         delivery_refuse_named(STATUS_EXCEEDS_ORDER, &command->trace, out);
         return;
@@ -338,6 +352,8 @@ void delivery_end(struct inventory *inventory,
     }
     delivery_show(&target, view, arena, out);
     out->delivery_units = units + excess.delta;
+    out->has_count = lost > 0;
+    out->count.lost = lost;
 }
 
 static int delivery_order(const void *left, const void *right)
@@ -377,6 +393,8 @@ void delivery_end_all(struct inventory *inventory,
     for (size_t i = 0; i < count && out->has_count; i++) {
         int64_t units = delivery_open(rows[i]);
         struct inventory_delivery view;
+        out->count.lost = level_clip((wide)out->count.lost +
+                                     delivery_written_off(inventory, rows[i], units));
         hold_expire_sku(inventory, rows[i]->level->sku);
         (void)delivery_take(inventory, rows[i], units, command, &view); /* names none */
         out->count.lines++;

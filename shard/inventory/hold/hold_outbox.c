@@ -192,6 +192,11 @@ static void parcel_reply(const struct inventory *inventory,
         message->item_count = step->item_count;
         kit_step_vote(step, message);
         sale_tell_buyer(inventory, step->donor, message);
+        const struct hold_row *donor =
+            order_id_given(step->donor) ? state_hold_find(inventory, step->donor) : NULL;
+        if (donor != NULL && rule_applies(inventory, RULE_MERGE_KEEPS_PRICES)) {
+            message->prices = donor->prices;
+        }
     }
 }
 

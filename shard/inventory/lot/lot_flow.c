@@ -114,6 +114,13 @@ static void flow_take_found(struct lot_run *run, struct lot_flow *flow,
     lot_place_changed(run->inventory, order);
 }
 
+/* If a reported shipment has named units that were not there, others have left, and those come back. */
+static bool flow_unships_report(const struct lot_run *run)
+{
+    return run->change->reason == STOCK_REASON_UNSHIP &&
+           lots_follow_report(run->inventory);
+}
+
 static void flow_take_serials(struct lot_run *run, struct lot_flow *flow)
 {
     struct slice serials = run->change->trace.serials;
@@ -123,14 +130,18 @@ static void flow_take_serials(struct lot_run *run, struct lot_flow *flow)
         struct lot_serial *row =
             run->told[i] ? NULL : lot_serial_find(run->inventory, run->book, serial);
         int64_t before = flow->units;
-        if (row == NULL && !run->told[i] && flow_labels(flow)) {
+        if (row == NULL && !run->told[i] && flow_labels(flow) &&
+            !(flow_unships_report(run) && flow->from.place != NULL &&
+              flow_blank(run, flow) == NULL)) {
             lot_flow_move(run, flow, flow_blank(run, flow), 1, serial, true);
         } else if (row != NULL && row->lot->place == flow->from.place &&
                    row->condition == flow->from.condition) {
             lot_flow_move(run, flow, row->lot, 1, serial, flow_labels(flow));
         } else if (row != NULL && row->lot->place->level == NULL &&
                    flow->from.place == NULL &&
-                   run->change->reason == STOCK_REASON_FOUND) {
+                   (run->change->reason == STOCK_REASON_FOUND ||
+                    (run->change->reason == STOCK_REASON_RETURN &&
+                     lots_follow_report(run->inventory)))) {
             flow_take_found(run, flow, row, serial);
         }
         run->told[i] = run->told[i] || flow->units < before;
@@ -243,6 +254,19 @@ static void flow_take_returned(struct lot_run *run, struct lot_flow *flow)
     }
 }
 
+/* A return that is undone takes back the lots that were guessed for it. */
+static void flow_take_unreturned(struct lot_run *run, struct lot_flow *flow)
+{
+    const struct lot_place *order = flow->to.place;
+    for (size_t i = 0; i < order->count; i++) {
+        struct lot *lot = order->lots[i];
+        const int64_t before = flow->units;
+        lot_flow_take_lot(run, flow, lot_find(flow->from.place, lot->name),
+                          lot->units[LOT_RETURN_GUESSED], true);
+        lot->units[LOT_RETURN_GUESSED] -= before - flow->units;
+    }
+}
+
 void lot_flow_run(struct lot_run *run, struct lot_flow flow)
 {
     const struct slice name = run->change->trace.lot;
@@ -265,7 +289,16 @@ void lot_flow_run(struct lot_run *run, struct lot_flow flow)
     if (flow_guesses_return(run, &flow)) {
         flow_take_returned(run, &flow);
     }
-    if (flow_from_stock(&flow) || name.size == 0) {
+    if (run->change->unreturns && flow.to.place != NULL) {
+        flow_take_unreturned(run, &flow);
+    } else if (run->change->reason == STOCK_REASON_CORRECTION &&
+               lots_follow_report(run->inventory)) {
+        /* A return without a sale has brought unknown units. */
+        struct lot *unnamed = lot_find(from, slice_of(NULL, 0));
+        lot_flow_take_lot(run, &flow, unnamed,
+                          lot_anonymous(unnamed, flow.from.condition), true);
+    }
+    if (flow_from_stock(&flow) || name.size == 0 || flow_unships_report(run)) {
         lot_flow_take_any(run, &flow, true);
         lot_flow_take_any(run, &flow, false);
     }

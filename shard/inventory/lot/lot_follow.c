@@ -185,7 +185,7 @@ static struct lot_place *run_order(struct lot_run *run, const struct level_row *
     if (!order_id_given(change->hold_id)) {
         return NULL;
     }
-    if (change->reason != STOCK_REASON_FULFIL) {
+    if (change->reason != STOCK_REASON_FULFIL && !change->unreturns) {
         return lot_place_find(run->inventory, run->book, id);
     }
     struct lot_place *order = lot_place_get(run->inventory, run->book, id);
@@ -255,6 +255,27 @@ static void run_write(struct lot_run *run, struct lot_place *order, bool ships)
     }
 }
 
+/* The name of the order's lot, or of one in stock, that differs from the change's at most by case. */
+static struct slice run_spelling(const struct lot_run *run, const struct lot_place *order)
+{
+    const struct sku_row *sku = run->book->sku;
+    struct slice name = run->change->trace.lot;
+    if (lot_find(order, name) != NULL ||
+        lot_find_in_stock(run->inventory, run->book, name) != NULL) {
+        return name;
+    }
+    for (uint32_t i = 0; i <= sku->level_count; i++) {
+        const struct lot_place *place =
+            i == 0 ? order : lot_level_place(run->inventory, sku->levels[i - 1]);
+        for (size_t k = 0; place != NULL && k < place->count; k++) {
+            if (lot_names_alike(place->lots[k]->name, name)) {
+                return place->lots[k]->name;
+            }
+        }
+    }
+    return name;
+}
+
 void lots_follow(struct inventory *inventory, struct level_row *level,
                  struct level_row *to, struct inventory_movement *movement,
                  const struct level_change *change)
@@ -279,6 +300,12 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
                           .piece_lot = change->trace.lot,
                           .list = packing_open(change->packing_list, INT64_MAX)};
     struct lot_place *order = run_order(&run, level);
+    struct level_change respelled;
+    if (change->trace.lot.size > 0 && lots_follow_report(inventory)) {
+        respelled = *change;
+        run.piece_lot = respelled.trace.lot = run_spelling(&run, order);
+        run.change = &respelled;
+    }
     memcpy(run.piece.after, movement->before, sizeof movement->before);
     memcpy(run.piece.to.after, movement->to.before, sizeof movement->before);
     run.places[0] = lot_place_get(inventory, run.book, level->location->node.id);

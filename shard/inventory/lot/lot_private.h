@@ -116,9 +116,7 @@ void lot_tagged_drop(struct inventory *inventory, uint8_t tag,
 /* NULL if the level is empty. */
 struct lot_place *lot_level_place(const struct inventory *inventory,
                                   const struct level_row *level);
-/* A block holds for its lot's name in any case of the ASCII letters. */
-bool lot_names_alike(struct slice a, struct slice b);
-uint64_t lot_block_hash(const struct inventory *inventory, struct slice name);
+
 /* NULL unless the lot is blocked. */
 struct lot_block *lot_block_find(const struct inventory *inventory,
                                  const struct lot_book *book, struct slice name);

@@ -43,6 +43,13 @@ static inline bool run_has_serials(const struct lot_run *run)
     return run->book->sku->lots == SKU_LOTS_SERIALS;
 }
 
+/* Level 5. A reported fact is not checked against the lots first, so it may name what Souk does not expect. */
+static inline bool lots_follow_report(const struct inventory *inventory)
+{
+    return inventory->apply.cover != COVER_DATED &&
+           rule_applies(inventory, RULE_ORDER_REPORTS);
+}
+
 /* --- lot_piece.c ------------------------------------------------------------------------------ */
 /* Adds up to `count` of the change's serial numbers that no piece has. */
 void lot_piece_add_untold(struct lot_run *run, int64_t count);

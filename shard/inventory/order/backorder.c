@@ -90,7 +90,10 @@ void backorder_set(struct backorder *waiting, int64_t units, bool committed)
     orders->waiting += (wide)units - waiting->units;
     orders->waiting_committed +=
         (wide)(committed ? units : 0) - (waiting->committed ? waiting->units : 0);
-    allot_wait(waiting->level, backorder_channel(waiting), (wide)units - waiting->units);
+    const int64_t counted = waiting->allotted ? waiting->units : 0;
+    waiting->allotted = !backorder_is_displaced(waiting);
+    allot_wait(waiting->level, backorder_channel(waiting),
+               (wide)(waiting->allotted ? units : 0) - counted);
     waiting->units = units;
     waiting->committed = committed;
     heap_remove(&orders->queue, &waiting->queue);
@@ -229,7 +232,8 @@ static void backorder_reduce(const struct hold_moved *moved, enum stock_reason r
     } else {
         backorder_places_give_up(waiting, given_up);
     }
-    if (units == 0 && (!level_rules_3(moved->level) || (!commits && moved->left == 0))) {
+    if (units == 0 && (!level_rules_3(moved->level) || backorder_is_displaced(waiting) ||
+                       (!commits && moved->left == 0))) {
         backorder_drop(moved->stock);
     } else {
         backorder_set(waiting, units, waiting->committed || commits);
@@ -244,6 +248,7 @@ void backorder_follow(struct inventory *inventory, const struct hold_moved *move
         return;
     }
     int64_t before = backorder_units(stock), missing = stock->missing;
+    const bool displaced = before > 0 && backorder_is_displaced(stock->waiting);
     if (reason == STOCK_REASON_RELEASE && moved->allow_backorder &&
         state_level_3(inventory)) {
         backorder_vacate(inventory, moved);
@@ -255,6 +260,10 @@ void backorder_follow(struct inventory *inventory, const struct hold_moved *move
     }
     int64_t after = backorder_units(stock);
     if (after != before && state_level_3(inventory)) {
+        if (displaced && reason == STOCK_REASON_FULFIL) {
+            moved->level->orders->sold += before - after;
+            state_changed(&inventory->refills, &moved->level->orders->refill);
+        }
         /* A dated shipment of backordered units has taken those of other lines. */
         backorder_level_changed(inventory, moved->level,
                                 reason == STOCK_REASON_FULFIL ? before - after : 0);

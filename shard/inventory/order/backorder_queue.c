@@ -37,7 +37,8 @@ void backorder_allotments_changed(struct inventory *inventory, struct level_row 
     for (size_t i = 0; orders != NULL && i < orders->queue.count; i++) {
         const struct backorder *waiting =
             CONTAINER_OF(orders->queue.nodes[i], const struct backorder, queue);
-        allot_wait(level, backorder_channel(waiting), waiting->units);
+        allot_wait(level, backorder_channel(waiting),
+                   waiting->allotted ? waiting->units : 0);
     }
     if (orders != NULL) {
         queue_charge(inventory, level);
@@ -119,7 +120,7 @@ static void queue_change(struct inventory *inventory, struct backorder *waiting,
                          int64_t units)
 {
     const struct hold_moved line = queue_line(waiting);
-    if (units == 0 && !state_level_3(inventory)) {
+    if (units == 0 && (!state_level_3(inventory) || backorder_is_displaced(waiting))) {
         backorder_drop(line.stock);
     } else {
         backorder_set(waiting, units, waiting->committed);
@@ -178,6 +179,111 @@ static void queue_take_back(struct inventory *inventory, struct level_orders *or
     passed_return(&passed, &orders->served);
 }
 
+/* The committed lines of a level that have units, each with the time of its order. */
+struct firm_line {
+    struct hold_moved line;
+    int64_t create_ms;
+    uint32_t index;
+};
+
+static void firm_add(struct buffer *lines, struct firm_line firm)
+{
+    if (firm.line.quantity > backorder_units(firm.line.stock)) {
+        buffer_append(lines, &firm, sizeof firm);
+    }
+}
+
+static int firm_newest_first(const void *left, const void *right)
+{
+    const struct firm_line *a = left, *b = right;
+    if (a->create_ms != b->create_ms) {
+        return a->create_ms > b->create_ms ? -1 : 1;
+    }
+    if (a->line.id.unique != b->line.id.unique) {
+        return a->line.id.unique > b->line.id.unique ? -1 : 1;
+    }
+    return a->index > b->index ? -1 : 1;
+}
+
+/* This is rare, so it reads the shard's holds instead of keeping an index that every checkout would pay for. */
+static void firm_gather(const struct inventory *inventory, const struct level_row *level,
+                        struct buffer *out)
+{
+    for (struct map_node *node = NULL;
+         level->sku->hold_refs > 0 &&
+         (node = map_next(&inventory->holds, node)) != NULL;) {
+        struct hold_row *hold = CONTAINER_OF(node, struct hold_row, node);
+        for (uint32_t i = 0; hold->state == HOLD_STATE_COMMITTED && i < hold->line_count;
+             i++) {
+            if (hold->lines[i].level == level) {
+                firm_add(out, (struct firm_line){
+                                  hold_line_moved(hold, i, hold_line_taken(hold, i)),
+                                  hold->create_ms, i});
+            }
+        }
+    }
+    for (struct map_node *node = NULL;
+         (node = map_next(&inventory->parts, node)) != NULL;) {
+        struct part_row *part = CONTAINER_OF(node, struct part_row, node);
+        for (uint32_t i = 0;
+             part->sku == level->sku && part->state == HOLD_STATE_COMMITTED &&
+             !part->fulfilled && i < part->line_count;
+             i++) {
+            if (part->lines[i].level == level) {
+                firm_add(out, (struct firm_line){
+                                  part_line_moved(part, i, part_line_taken(part, i)),
+                                  part->create_ms, i});
+            }
+        }
+    }
+}
+
+/* A till cannot be refused. The newest orders lose the units that it has sold, and wait ahead of other backorders. */
+static void queue_take_sold(struct inventory *inventory, struct level_orders *orders)
+{
+    const struct backorder_places first = {.count = 1, .at = {{.sequence = 0}}};
+    const wide short_by = -level_uncommitted(orders->level);
+    wide lacking = orders->sold < short_by ? orders->sold : short_by;
+    struct buffer found = {0};
+    orders->sold = 0;
+    if (lacking > 0) {
+        firm_gather(inventory, orders->level, &found);
+    }
+    struct firm_line *lines = (void *)found.data;
+    const size_t count = found.size / sizeof *lines;
+    if (count > 1) {
+        qsort(lines, count, sizeof *lines, firm_newest_first);
+    }
+    for (size_t i = 0; i < count && lacking > 0; i++) {
+        const struct hold_moved *line = &lines[i].line;
+        const int64_t waiting = backorder_units(line->stock);
+        const int64_t units = lacking < line->quantity - waiting
+                                  ? (int64_t)lacking
+                                  : line->quantity - waiting;
+        if (line->stock->waiting == NULL) {
+            backorder_restore(line, 0, &first, true);
+        }
+        queue_change(inventory, line->stock->waiting, waiting + units);
+        lacking -= units;
+    }
+    buffer_close(&found);
+}
+
+static void queue_serve_displaced(struct inventory *inventory,
+                                  struct level_orders *orders)
+{
+    while (orders->queue.count > 0 && level_uncommitted(orders->level) > 0) {
+        struct backorder *first = CONTAINER_OF(heap_peek_tied(&orders->queue, queue_tie),
+                                               struct backorder, queue);
+        const wide spare = level_uncommitted(orders->level);
+        if (!backorder_is_displaced(first)) {
+            return;
+        }
+        queue_change(inventory, first,
+                     spare < first->units ? first->units - (int64_t)spare : 0);
+    }
+}
+
 static void queue_serve(struct inventory *inventory, struct level_orders *orders)
 {
     const struct level_row *level = orders->level;
@@ -206,6 +312,8 @@ void backorder_fill(struct inventory *inventory)
     while ((node = list_pop(&inventory->refills)) != NULL) {
         struct level_orders *orders = LIST_ENTRY(node, struct level_orders, refill);
         queue_take_back(inventory, orders);
+        queue_take_sold(inventory, orders);
+        queue_serve_displaced(inventory, orders);
         queue_charge(inventory, orders->level);
         queue_serve(inventory, orders);
         orders->lost = orders->vacated_units = 0;

@@ -2,6 +2,7 @@
 /* Requests about an order: whether its state allows them, and which lines they mean. */
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/kit.h"
+#include "shard/inventory/order_reports.h"
 
 struct order_step order_step_of(const struct inventory *inventory, struct hold_row *hold,
                                 int64_t prepare_ms, size_t items_max, struct arena *arena)
@@ -33,6 +34,7 @@ static struct inventory_order_item *order_item_put(struct order_step *step,
                                           .quantity = quantity,
                                           .occurred_ms = step->occurred_ms,
                                           .on_hand_stays = step->on_hand_stays,
+                                          .reference = step->fact_id,
                                           .line = line,
                                           .origin = row->origin,
                                           .asked = line};
@@ -354,6 +356,39 @@ static bool order_deal(struct order_step *step, struct order_room *rooms,
     return true;
 }
 
+/* Returned units go back on the line that has shipped their serial numbers or their lot, so that its price is refunded. */
+static bool order_deal_traced(struct order_step *step, struct order_room *rooms,
+                              struct inventory_order_item asked, struct fact_list facts,
+                              struct arena *arena, struct inventory_outcome *out)
+{
+    struct order_fact left = {.quantity = asked.quantity, .trace = asked.trace};
+    order_mark_meant(step, rooms, &asked);
+    FACTS_EACH (fact, facts) {
+        if (fact_returns(fact) || fact->line >= step->hold->line_count ||
+            !rooms[fact->line].meant) {
+            continue;
+        }
+        const int64_t units =
+            left.trace.serials.size > 0
+                ? serials_in_common(left.trace.serials, fact->trace.serials)
+            : slice_equal(left.trace.lot, fact->trace.lot) ? fact->quantity
+                                                           : 0;
+        const struct order_fact taken =
+            fact_take(&left, units_min(units, rooms[fact->line].returnable),
+                      fact->trace.serials, arena);
+        asked.quantity =
+            fact_take(fact, taken.quantity, taken.trace.serials, arena).quantity;
+        asked.trace = taken.trace;
+        rooms[fact->line].returnable -= taken.quantity;
+        if (taken.quantity > 0) {
+            (void)order_put(step, &asked, fact->line, out);
+        }
+    }
+    asked.quantity = left.quantity;
+    asked.trace = left.trace;
+    return order_deal(step, rooms, &asked, asked.asked, out);
+}
+
 /* The items of a command that has `all` instead. */
 static bool order_deal_whole(struct order_step *step,
                              const struct inventory_order *command, struct arena *arena,
@@ -380,12 +415,40 @@ static bool order_deal_whole(struct order_step *step,
     return step->item_count > 0;
 }
 
+/* An item either finishes a requested one, or a part of it, or uses up one of a line's three rooms. It
+ * may have another for its new line. */
+static size_t order_items_max(const struct hold_row *hold,
+                              const struct inventory_order *command)
+{
+    size_t parts = 0;
+    for (uint32_t i = 0; i < hold->line_count; i++) {
+        parts += hold->lines[i].kit_role >= KIT_ROLE_PART;
+    }
+    size_t each = 1 + (parts < KIT_PARTS_MAX ? parts : KIT_PARTS_MAX);
+    return 2 * (command->item_count * each + (size_t)3 * hold->line_count + 3 * parts);
+}
+
 static bool order_deal_all(struct order_step *step, const struct inventory_order *command,
                            struct arena *arena, struct inventory_outcome *out)
 {
     struct order_room *rooms = order_rooms(step->hold, arena);
     uint32_t *lines = arena_alloc(arena, (command->item_count + 1) *
                                              sizeof *lines); /* that items add */
+    struct order_reports reports = {0};
+    size_t traced = 0;
+    for (uint32_t i = 0; i < command->item_count; i++) {
+        const struct inventory_order_item *item = &command->items[i];
+        traced += order_returns(item->action)
+                      ? item->trace.serials.size / 2 + (item->trace.lot.size > 0)
+                      : 0;
+    }
+    if (traced > 0 && step->details != NULL &&
+        order_reports_decode(step->details->reports, arena, &reports)) {
+        /* Each further item has a serial number, or uses up a shipment. */
+        step->items = arena_alloc(arena, (order_items_max(step->hold, command) + traced +
+                                          reports.applied.count) *
+                                             sizeof *step->items);
+    }
     for (uint32_t i = 0; i < command->item_count; i++) {
         const struct inventory_order_item *asked = &command->items[i];
         struct inventory_order_item added = {.action = ORDER_ADD,
@@ -401,27 +464,18 @@ static bool order_deal_all(struct order_step *step, const struct inventory_order
             added.asked =
                 kit_blame_line(kit, asked->quantity / command->items[kit].quantity);
         }
+        struct inventory_order_item placed = *asked;
+        placed.asked = i;
         if (asked->action == ORDER_ADD ? !order_add_line(step, added, out)
-                                       : !order_deal(step, rooms, asked, i, out)) {
+            : order_returns(asked->action) && inventory_trace_given(&asked->trace)
+                ? !order_deal_traced(step, rooms, placed, reports.applied, arena, out)
+                : !order_deal(step, rooms, asked, i, out)) {
             return false;
         }
         lines[i] =
             asked->action == ORDER_ADD ? step->items[step->item_count - 1].line : 0;
     }
     return true;
-}
-
-/* An item either finishes a requested one, or a part of it, or uses up one of a line's three rooms. It
- * may have another for its new line. */
-static size_t order_items_max(const struct hold_row *hold,
-                              const struct inventory_order *command)
-{
-    size_t parts = 0;
-    for (uint32_t i = 0; i < hold->line_count; i++) {
-        parts += hold->lines[i].kit_role >= KIT_ROLE_PART;
-    }
-    size_t each = 1 + (parts < KIT_PARTS_MAX ? parts : KIT_PARTS_MAX);
-    return 2 * (command->item_count * each + (size_t)3 * hold->line_count + 3 * parts);
 }
 
 /* --- Commands ---------------------------------------------------------------------------- */
@@ -484,7 +538,7 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
     }
     struct hold_row *hold =
         hold_open(inventory, command->hold_id, slice_of(NULL, 0), out);
-    if (hold == NULL) {
+    if (hold == NULL || hold_reports_identify(inventory, hold, command, arena, out)) {
         return;
     }
     struct order_step step = order_step_of(inventory, hold, command->prepare_ms,
@@ -495,6 +549,7 @@ void order_change(struct inventory *inventory, const struct inventory_order *com
         step.details = &details;
     }
     step.even_exchange = command->even_exchange;
+    step.fact_id = command->fact_id;
     step.near = command->near;
     step.occurred_ms = command->occurred_ms;
     step.on_hand_stays = command->on_hand_stays;

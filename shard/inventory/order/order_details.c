@@ -10,7 +10,9 @@ enum {
     DETAILS_CONTEXT = 4,
     DETAILS_ONE_PURCHASE = 8,
     DETAILS_END = 16,
-    DETAILS_FLAGS = 31,
+    DETAILS_REPORTS = 32,
+    DETAILS_EDITED = 64,
+    DETAILS_FLAGS = 127,
     LINE_NAMED = 1,
     LINE_COST = 2,
     LINE_PRICED = 4,
@@ -20,7 +22,8 @@ enum {
     LINE_CORRECTED = 64,
     LINE_REPLACES_RETURN = 128,
     LINE_TRACED = 256,
-    LINE_FLAGS = 511,
+    LINE_CREDIT = 512,
+    LINE_FLAGS = 1023,
     DETAILS_BLOCK_BYTES = 4096, /* enough for those of most orders */
 };
 
@@ -28,7 +31,9 @@ static void details_head_wire(struct wire *wire, struct order_details *details)
 {
     unsigned flags = WIRE_FLAGS(wire, VARINT,
                                 wire_bit(details->context.size > 0, DETAILS_CONTEXT) |
+                                    wire_bit(details->reports.size > 0, DETAILS_REPORTS) |
                                     wire_bit(details->end_ms != 0, DETAILS_END),
+                                {DETAILS_EDITED, &details->edited},
                                 {DETAILS_RECORDED, &details->recorded},
                                 {DETAILS_VALUED, &details->valued},
                                 {DETAILS_ONE_PURCHASE, &details->one_purchase});
@@ -48,6 +53,9 @@ static void details_head_wire(struct wire *wire, struct order_details *details)
     if (flags & DETAILS_CONTEXT) {
         wire_slice(wire, &details->context);
     }
+    if (flags & DETAILS_REPORTS) {
+        wire_slice(wire, &details->reports);
+    }
 }
 
 static void value_piece_wire(struct wire *wire, struct value_piece *piece)
@@ -64,6 +72,7 @@ WIRE_INLINE void line_details_wire(struct wire *wire, struct line_details *line,
         wire_bit(money_given(&line->cost), LINE_COST) |
         wire_bit(inventory_trace_given(&line->trace), LINE_TRACED) |
         wire_bit(line->quoted_as != 0, LINE_QUOTED) |
+        wire_bit(line->credit != 0, LINE_CREDIT) |
         wire_bit((line->ship_ms | line->return_ms) != 0, LINE_DATED) |
         wire_bit((line->exchanged | line->lost | line->damaged) != 0, LINE_CORRECTED);
     flags = WIRE_FLAGS(wire, VARINT, flags, {LINE_PRICED, &line->priced},
@@ -98,6 +107,9 @@ WIRE_INLINE void line_details_wire(struct wire *wire, struct line_details *line,
         wire_quantity(wire, &line->exchanged);
         wire_quantity(wire, &line->lost);
         wire_quantity(wire, &line->damaged);
+    }
+    if (flags & LINE_CREDIT) {
+        wire_quantity(wire, &line->credit);
     }
 }
 
@@ -176,6 +188,7 @@ struct inventory_money hold_details_follow(struct inventory *inventory,
     view_hold_row(hold, arena, &after);
     const struct inventory_money refund =
         order_money_follow(details, &after, change, arena);
+    details->edited = details->recorded && details->reports.size > 0;
     hold_details_store(inventory, hold, details, arena);
     return refund;
 }

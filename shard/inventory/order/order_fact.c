@@ -152,12 +152,19 @@ void order_fact_open(struct inventory *inventory, const struct inventory_order_i
 void order_fact_unreturn(struct inventory *inventory, const struct order_step *step,
                          const struct inventory_order_item *item)
 {
-    struct level_row *level = order_fact_level(inventory, item);
+    struct inventory_order_item arrived = *item;
+    arrived.location_id =
+        item->to_location_id.size > 0 ? item->to_location_id : item->location_id;
+    struct level_row *level = order_fact_level(inventory, &arrived);
     const struct level_change change = {
         .reason = STOCK_REASON_CORRECTION,
         .occurred_ms = item->occurred_ms > 0 ? item->occurred_ms : inventory->log_ms,
         .reference = step->reference,
         .hold_id = step->hold_id,
+        .trace = item->trace,
+        .unreturns = item->to_location_id.size > 0,
+        .shipped_from =
+            item->to_location_id.size > 0 ? item->location_id : slice_of(NULL, 0),
         .keeps_allotments = true};
     int64_t buckets[STOCK_BUCKET_COUNT];
     if (level != NULL) {
@@ -165,6 +172,8 @@ void order_fact_unreturn(struct inventory *inventory, const struct order_step *s
         buckets[STOCK_BUCKET_ON_HAND] -= item->quantity;
         buckets[STOCK_BUCKET_DAMAGED] -=
             item->action == ORDER_UNRETURN_DAMAGED ? item->quantity : 0;
+        buckets[STOCK_BUCKET_QUALITY_CONTROL] -=
+            item->action == ORDER_UNRETURN_INSPECTED ? item->quantity : 0;
         level_write(inventory, level, buckets, &change);
     }
 }

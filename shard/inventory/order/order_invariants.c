@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The invariants of an order's money, and of its form in the journal. */
 #include "shard/inventory/invariants.h"
+#include "shard/inventory/order_reports.h"
 #include "shard/inventory/order_restate.h"
 
 enum {
@@ -56,6 +57,27 @@ static const char *journal_violation(const struct inventory_hold *order,
     return NULL;
 }
 
+static const char *facts_violation(const struct inventory_hold *order,
+                                   const struct order_details *details,
+                                   struct arena *arena)
+{
+    struct order_reports reports;
+    /* The reports decode, or the next version would forget what other systems have stated. */
+    REQUIRE(order_reports_decode(details->reports, arena, &reports))
+    const struct fact_list *facts =
+        facts_by_line(reports.applied, order->line_count, arena);
+    for (uint32_t i = 0; i < order->line_count; i++) {
+        const struct stated_line line = order_stated_line(order, details, i);
+        wide units[FACT_KINDS] = {0};
+        FACTS_EACH (fact, facts[i]) {
+            units[fact_counter(fact)] += fact->unsold ? 0 : fact->quantity;
+            /* A line counts its applied facts, because undoing one that it lacks would create stock. */
+            REQUIRE(units[fact_counter(fact)] <= stated_units(&line, fact_counter(fact)))
+        }
+    }
+    return NULL;
+}
+
 static const char *order_view_violation(const struct inventory_hold *order,
                                         struct arena *arena)
 {
@@ -67,6 +89,7 @@ static const char *order_view_violation(const struct inventory_hold *order,
     for (uint32_t i = 0; broken == NULL && i < order->line_count; i++) {
         broken = line_money_violation(order, &details, i);
     }
+    broken = broken != NULL ? broken : facts_violation(order, &details, arena);
     return broken != NULL ? broken
                           : journal_violation(order, order_money(&details), arena);
 }

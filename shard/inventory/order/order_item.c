@@ -178,7 +178,7 @@ static void item_claim(const struct hold_moved *line,
 {
     struct backorder *waiting = line->stock->waiting;
     int64_t ready = item->quantity;
-    if (waiting != NULL && !MUTANT(backorder_ships)) {
+    if (waiting != NULL && !MUTANT(backorder_ships) && !backorder_is_displaced(waiting)) {
         int64_t left = line->quantity - waiting->units - waiting->claim;
         ready = left < 0 ? 0 : left < ready ? left : ready;
         waiting->claim += ready;
@@ -506,7 +506,7 @@ static void item_apply(struct inventory *inventory, const struct order_step *ste
         return;
     }
     const struct hold_moved line = item_line(inventory, step, item);
-    if (item->action == ORDER_UNRETURN || item->action == ORDER_UNRETURN_DAMAGED) {
+    if (item->action >= ORDER_UNRETURN) {
         order_fact_unreturn(inventory, step, item);
     } else if (line.level != NULL && order_item_opens(item)) {
         order_fact_open(inventory, item, line);

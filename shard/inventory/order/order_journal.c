@@ -2,6 +2,7 @@
 /* Turns the hold feed into the statements that restore its orders. */
 #include "shard/inventory/inventory_private.h"
 #include "shard/inventory/journal.h"
+#include "shard/inventory/order_reports.h"
 
 enum {
     JOURNAL_EVENTS_MAX = 400, /* of one page */
@@ -61,6 +62,15 @@ struct slice order_journal_encode(const struct inventory *inventory,
         journal_with_late_prices(inventory, *hold, arena);
     struct order_statement statement = order_statement_of(&priced, arena);
     statement.update_ms = update_ms;
+    struct order_details details;
+    if (order_details_head(hold->details).reports.size > 0 &&
+        order_details_load(statement.details, hold->line_count, arena, &details)) {
+        struct order_reports
+            reports; /* a replay cannot tell the time of a shipment that is not noted */
+        order_reports_of(hold, arena, &reports);
+        details.reports = order_reports_pack(&reports, arena);
+        statement.details = order_details_pack(&details, arena);
+    }
     if (rule_applies(inventory, RULE_STATED_END) && order_state_ended(hold->state)) {
         statement.end_state = hold->state;
     }
@@ -85,8 +95,18 @@ static void journal_tally_order(const struct inventory *inventory,
                                 const struct inventory_hold *hold, struct arena *arena,
                                 struct journal_change *change)
 {
-    change->tallies =
-        arena_alloc(arena, (hold->line_count + 1) * sizeof *change->tallies);
+    struct order_reports reports = {0};
+    if (order_details_head(hold->details).reports.size > 0) {
+        order_reports_of(hold, arena, &reports);
+    }
+    change->tallies = arena_alloc(arena, (hold->line_count + reports.applied.count + 1) *
+                                             sizeof *change->tallies);
+    FACTS_EACH (fact, reports.applied) {
+        if (fact->unsold) {
+            change->tallies[change->tally_count++] = (struct journal_tally){
+                state_hash(inventory, fact->sku_id), 0, fact->quantity};
+        }
+    }
     for (uint32_t i = 0; i < hold->line_count; i++) {
         const struct inventory_hold_line *line = &hold->lines[i];
         if (inventory_line_shipped(line) > 0) {
@@ -142,7 +162,9 @@ enum status order_journal_read(const struct inventory *inventory, struct arena *
                             &page->changes[page->change_count - 1]);
         for (uint32_t i = hold->line_count;
              sold && i-- > 0;) { /* parts before their kit */
-            page->sku_ids[page->sku_count++] = hold->lines[i].sku_id;
+            page->sku_ids[page->sku_count] = hold->lines[i].sku_id;
+            page->sku_count +=
+                !order_line_is_money(hold->lines[i].sku_id, hold->lines[i].granted);
         }
     }
     return STATUS_OK;

@@ -4,125 +4,9 @@
  * no shard refuses them for lack of units. When the step is decided, the hold's lines become the stated ones.
  */
 #include "shard/inventory/inventory_private.h"
-
-enum {
-    RECORD_ITEMS_PER_LINE = 8,
-};
+#include "shard/inventory/order_reports.h"
 
 static const uint64_t RESTORE_MARK = 0x726573746f726564U; /* has the last replay_step */
-
-/* --- The difference -------------------------------------------------------------------------- */
-
-/* How many units to take back at their old time, and how many to move at the new one. */
-struct record_delta {
-    int64_t undone;
-    int64_t done;
-};
-
-/* Units whose time is corrected move again, because a count may include them at only one of the two times. */
-static struct record_delta record_delta(int64_t before, int64_t after, bool redated)
-{
-    if (redated) {
-        return (struct record_delta){before, after};
-    }
-    return (struct record_delta){before > after ? before - after : 0,
-                                 after > before ? after - before : 0};
-}
-
-static int64_t record_restocked(const struct stated_line *line)
-{
-    return line->units[STATED_RETURNED] - line->units[STATED_LOST] -
-           line->units[STATED_DAMAGED];
-}
-
-/* Whether units that have shipped already get another lot or other serial numbers. */
-static bool record_retraces(const struct stated_line *had, const struct stated_line *line)
-{
-    struct slice serials = line->trace.serials;
-    const struct slice earlier = order_serials_take(&serials, had->units[STATED_SHIPPED]);
-    return (earlier.size > 0 && !slice_equal(earlier, had->trace.serials)) ||
-           (line->trace.lot.size > 0 && !slice_equal(line->trace.lot, had->trace.lot) &&
-            line->units[STATED_SHIPPED] <= had->units[STATED_SHIPPED]);
-}
-
-static void record_item(struct order_step *step, struct inventory_order_item item,
-                        enum order_action action, int64_t quantity, int64_t occurred_ms)
-{
-    item.action = action;
-    item.quantity = quantity;
-    item.occurred_ms = occurred_ms;
-    /* A new line is sold even without units, so that its shard checks and places it. */
-    if (quantity > 0 || (action == ORDER_SELL && item.line >= step->hold->line_count)) {
-        step->items[step->item_count++] = item;
-    }
-}
-
-static void record_line_items(struct order_step *step, const struct order_plan *plan,
-                              uint32_t index, bool undoes)
-{
-    const struct stated_line *had = &plan->before[index],
-                             *line = &plan->after.lines[index];
-    const bool is_new = index >= step->hold->line_count;
-    const bool ship_redated = had->ship_ms != 0 && had->ship_ms != line->ship_ms &&
-                              had->units[STATED_SHIPPED] == line->units[STATED_SHIPPED];
-    const bool return_redated =
-        had->return_ms != 0 && had->return_ms != line->return_ms &&
-        had->units[STATED_RETURNED] == line->units[STATED_RETURNED];
-    const struct record_delta sold =
-        record_delta(had->units[STATED_QUANTITY] - had->units[STATED_CANCELLED],
-                     line->units[STATED_QUANTITY] - line->units[STATED_CANCELLED], false);
-    const struct record_delta shipped =
-        record_delta(had->units[STATED_SHIPPED], line->units[STATED_SHIPPED],
-                     ship_redated || record_retraces(had, line));
-    /* The journal has the movements of returns, with their lots and locations. */
-    const struct record_delta none = {0};
-    const struct record_delta sound =
-        plan->after.restored
-            ? none
-            : record_delta(record_restocked(had), record_restocked(line), return_redated);
-    const struct record_delta damaged =
-        plan->after.restored ? none
-                             : record_delta(had->units[STATED_DAMAGED],
-                                            line->units[STATED_DAMAGED], return_redated);
-    struct inventory_order_item item = {
-        .fact = true,
-        .on_hand_stays = plan->after.stock_included,
-        .sku_id = line->sku_id,
-        .location_id = line->location_id,
-        .line = index,
-        .origin = is_new ? index : step->hold->lines[index].origin,
-        .asked = line->asked};
-    if (line->kit_role == KIT_ROLE_KIT ||
-        ((!is_new || plan->after.restored) && line->location_id.size == 0)) {
-        return; /* it has no stock */
-    }
-    if (undoes) {
-        record_item(step, item, ORDER_UNRETURN, sound.undone, had->return_ms);
-        record_item(step, item, ORDER_UNRETURN_DAMAGED, damaged.undone, had->return_ms);
-        item.trace = had->trace;
-        (void)order_serials_take(&item.trace.serials,
-                                 had->units[STATED_SHIPPED] - shipped.undone);
-        record_item(step, item, ORDER_REOPEN, shipped.undone, had->ship_ms);
-        item.trace = (struct inventory_trace){0};
-        record_item(step, item, ORDER_CANCEL, sold.undone, plan->after.order_ms);
-        return;
-    }
-    record_item(step, item, ORDER_SELL, sold.done, plan->after.order_ms);
-    item.trace = line->trace;
-    (void)order_serials_take(&item.trace.serials,
-                             line->units[STATED_SHIPPED] - shipped.done);
-    /* Units that only get another trace leave at their old time again. */
-    const int64_t again = ship_redated                    ? 0
-                          : shipped.undone < shipped.done ? shipped.undone
-                                                          : shipped.done;
-    struct inventory_order_item earlier = item;
-    earlier.trace.serials = order_serials_take(&item.trace.serials, again);
-    record_item(step, earlier, ORDER_SHIP, again, had->ship_ms);
-    record_item(step, item, ORDER_SHIP, shipped.done - again, line->ship_ms);
-    item.trace = (struct inventory_trace){0};
-    record_item(step, item, ORDER_RETURN, sound.done, line->return_ms);
-    record_item(step, item, ORDER_RETURN_DAMAGED, damaged.done, line->return_ms);
-}
 
 /* --- The command ----------------------------------------------------------------------------- */
 
@@ -194,31 +78,52 @@ static enum status record_verdict(const struct hold_row *hold)
                : STATUS_OK;
 }
 
-static void record_begin(struct inventory *inventory, struct hold_row *hold,
-                         const struct inventory_order *command,
-                         const struct order_statement *statement, struct arena *arena,
-                         struct inventory_outcome *out)
+static bool record_refuses(const struct hold_row *hold, const struct order_plan *plan,
+                           struct inventory_outcome *out)
 {
-    struct order_plan plan;
-    order_plan_make(&out->hold, statement, arena, &plan);
-    if (plan.after.line_count > INVENTORY_HOLD_LINES_MAX) {
+    if (record_verdict(hold) != STATUS_OK) {
+        outcome_refuse(out, record_verdict(hold), INVENTORY_FIELD_HOLD_ID);
+    } else if (plan->fault != INVENTORY_FIELD_NONE) {
+        outcome_refuse(out,
+                       plan->fault == INVENTORY_FIELD_CURRENCY ? STATUS_INVALID
+                                                               : STATUS_QUANTITY_LIMIT,
+                       plan->fault);
+    } else if (plan->after.line_count > INVENTORY_HOLD_LINES_MAX) {
         outcome_refuse(out, STATUS_QUANTITY_LIMIT, INVENTORY_FIELD_LINES);
+    }
+    return out->status != STATUS_OK;
+}
+
+/* A warehouse may report an order before its seller does. Open units keep the allotments that they have. */
+static void record_take_channel(struct inventory *inventory, struct hold_row *hold,
+                                struct slice channel)
+{
+    if (hold->channel.size == 0 && channel.size > 0 &&
+        hold->state == HOLD_STATE_FULFILLED) {
+        hold->channel = slice_of(NULL, 0);
+        hold->owns_channel = true;
+        state_hold_replace(inventory, &hold->channel, channel);
+        hold_dirty(inventory, hold);
+    }
+}
+
+void order_record_begin(struct inventory *inventory, struct hold_row *hold,
+                        const struct order_plan *plan, int64_t prepare_ms,
+                        struct arena *arena, struct inventory_outcome *out)
+{
+    const struct order_statement *statement = &plan->after;
+    if (record_refuses(hold, plan, out)) {
         return;
     }
-    struct order_step step =
-        order_step_of(inventory, hold, command->prepare_ms,
-                      (size_t)RECORD_ITEMS_PER_LINE * plan.after.line_count, arena);
-    step.statement = order_statement_pack(&plan.after, arena);
+    if (statement->merges) {
+        record_take_channel(inventory, hold, statement->channel);
+    }
+    struct order_step step = order_record_step(inventory, hold, plan, prepare_ms, arena);
     /* The promotions of these prices take part, unless they count the order already. */
     if (statement->restored || hold->prices.size == 0) {
         step.prices = statement->prices;
     } else if (hold->state == HOLD_STATE_EXPIRED || hold->state == HOLD_STATE_RELEASED) {
         step.prices = out->hold.prices;
-    }
-    /* Units are freed first, so that another line of the order can have them. */
-    for (uint32_t turn = 0; turn < 2 * plan.after.line_count; turn++) {
-        record_line_items(&step, &plan, turn % plan.after.line_count,
-                          turn < plan.after.line_count);
     }
     if (hold->state ==
         HOLD_STATE_HELD) { /* it is paid, so it must not expire while the step waits */
@@ -242,6 +147,14 @@ void order_record(struct inventory *inventory, const struct inventory_order *com
             return;
         }
     }
+    FACTS_EACH (fact, statement.facts) {
+        if (fact->location_id.size > 0 &&
+            state_location_find(inventory, fact->location_id) == NULL) {
+            outcome_refuse(out, STATUS_NOT_FOUND, INVENTORY_FIELD_FACTS);
+            out->line = (uint32_t)(fact - statement.facts.at);
+            return;
+        }
+    }
     struct hold_row *hold = record_open(inventory, command, &statement, arena, out);
     if (hold == NULL) {
         return;
@@ -250,14 +163,18 @@ void order_record(struct inventory *inventory, const struct inventory_order *com
     out->has_hold = true;
     if (order_is_other(&out->hold, &statement)) {
         outcome_refuse(out, STATUS_ETAG_MISMATCH, INVENTORY_FIELD_HOLD_ID);
-    } else if (order_is_current(&out->hold, &statement) ||
-               record_replayed(inventory, hold, &statement)) {
-        out->superseded = true;
-    } else if (record_verdict(hold) != STATUS_OK) {
-        outcome_refuse(out, record_verdict(hold), INVENTORY_FIELD_HOLD_ID);
-    } else {
-        record_begin(inventory, hold, command, &statement, arena, out);
+        return;
     }
+    struct order_plan plan = {.unchanged = true};
+    statement.late = order_is_current(&out->hold, &statement);
+    if ((!statement.late || statement.merges) &&
+        !record_replayed(inventory, hold, &statement)) {
+        order_plan_make(&out->hold, &statement, arena, &plan);
+    }
+    if (!plan.unchanged) {
+        order_record_begin(inventory, hold, &plan, command->prepare_ms, arena, out);
+    }
+    out->superseded = out->status == STATUS_OK && (plan.unchanged || statement.late);
 }
 
 /* --- The decision ---------------------------------------------------------------------------- */
@@ -308,7 +225,7 @@ static void record_pieces(struct line_details *out, const struct stated_line *li
                           struct arena *arena)
 {
     const int64_t paid_units = line->units[STATED_QUANTITY] - line->exchanged,
-                  left = line->paid - line->refunded;
+                  left = line->paid - out->refunded;
     const int64_t kept = line->units[STATED_QUANTITY] - line->units[STATED_CANCELLED] -
                          line->units[STATED_RETURNED];
     const int64_t share =
@@ -340,13 +257,15 @@ static void record_details(struct order_details *details,
                 id = details->lines[k].id;
             }
         }
+        const struct line_details had = details->lines[i];
         details->lines[i] = (struct line_details){
             .id = line->id != 0 ? line->id : id,
             .reference = line->reference,
             .list = line->list,
             .cost = line->cost,
             .priced = line->priced,
-            .refunded = line->refunded,
+            .refunded = units_min(line->refunded, line->paid),
+            .credit = line->refunded - units_min(line->refunded, line->paid),
             .exchanged = line->exchanged,
             .trace = line->trace,
             .lost = line->units[STATED_LOST],
@@ -354,6 +273,14 @@ static void record_details(struct order_details *details,
             .ship_ms = line->units[STATED_SHIPPED] > 0 ? line->ship_ms : 0,
             .return_ms = line->units[STATED_RETURNED] > 0 ? line->return_ms : 0};
         record_pieces(&details->lines[i], line, arena);
+        /* Units of different prices keep them, if a reporter without totals changes none. */
+        const struct value_piece before = line_pieces_sum(&had),
+                                 now = line_pieces_sum(&details->lines[i]);
+        if (after->merges && !after->sells && before.units == now.units &&
+            before.value == now.value && had.piece_count > 0) {
+            details->lines[i].pieces = had.pieces;
+            details->lines[i].piece_count = had.piece_count;
+        }
     }
 }
 
@@ -483,7 +410,11 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     arena_init(&arena, NULL, 0, 0);
     enum status status = order_statement_decode(step->statement, &arena, &after);
     ASSERT(status == STATUS_OK); /* order_record_fits has checked a loaded one */
-    (void)order_details_load(hold->details, hold->line_count, &arena, &details);
+    if (after.merges && !after.sells) {
+        hold_details_open(hold, &arena, &details);
+    } else {
+        (void)order_details_load(hold->details, hold->line_count, &arena, &details);
+    }
     details.one_purchase = details.one_purchase || !was_order;
     if (!details.recorded) {
         order_bind_recorded(inventory, hold->id);
@@ -509,6 +440,7 @@ void order_record_apply(struct inventory *inventory, const struct order_step *st
     edit_price_restate(inventory, step);
     record_details(&details, &after, &arena);
     record_restore_details(&details, &after, &arena);
+    hold_reports_record(step, &after, &details, &arena);
     after.end_state = record_end_state(inventory, hold, &after);
     details.end_ms = record_end_time(hold, &after, details.end_ms);
     hold_details_store(inventory, hold, &details, &arena);

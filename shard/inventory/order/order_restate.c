@@ -60,7 +60,8 @@ void order_restate(struct order_statement *statement, struct arena *arena)
         if (line->kit_role >= KIT_ROLE_PART) {
             restate_kit_line(&statement->lines[line->kit_role - KIT_ROLE_PART]);
         }
-        if (line->units[STATED_QUANTITY] != 0 || line->paid <= 0) {
+        if (line->units[STATED_QUANTITY] != 0 || line->paid <= 0 ||
+            stated_is_money(line)) {
             continue;
         }
         if (details.lines == NULL) {

@@ -260,7 +260,7 @@ static bool step_changes_details(const struct inventory *inventory,
     bool changes = false;
     for (uint32_t i = 0; state_level_4(inventory) && i < step->item_count; i++) {
         const struct inventory_order_item *item = &step->items[i];
-        changes = changes || item->reference.size > 0 ||
+        changes = changes || (item->reference.size > 0 && order_item_adds(item)) ||
                   (item->action != ORDER_SHIP && item->action != ORDER_CLOSE &&
                    hold_state_sold(step->hold->state));
     }
@@ -282,6 +282,7 @@ static void step_apply(struct inventory *inventory, const struct order_step *ste
     struct order_details details;
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
+    const struct slice reports = hold_reports_follow(inventory, step, &arena);
     if (detailed &&
         step_merges(step)) { /* a cart's lines get their money when they are sold */
         (void)order_details_load(hold->details, line_count, &arena, &details);
@@ -300,10 +301,17 @@ static void step_apply(struct inventory *inventory, const struct order_step *ste
     kit_follow(hold, state_level_4(inventory));
     edit_price_apply(inventory, step, line_count, &value, out);
     if (detailed) {
-        const struct order_change change = {step->items, step->item_count, step->prices,
-                                            step->even_exchange};
+        const struct order_change change = {
+            step->items, step->item_count,
+            step_merges(step) ? slice_of(NULL, 0) : step->prices, step->even_exchange};
         out->refund = hold_details_follow(inventory, hold, &details, &change, &arena);
         hold_details_note_prices(inventory, hold, line_count);
+    }
+    if (reports.size > 0) {
+        (void)order_details_load(hold->details, hold->line_count, &arena, &details);
+        details.edited |= detailed && details.recorded;
+        details.reports = reports;
+        hold_details_store(inventory, hold, &details, &arena);
     }
     arena_close(&arena);
     enum order_action action = step->item_count > 0 ? step->items[0].action : ORDER_SHIP;
@@ -522,6 +530,10 @@ static void step_vote(struct inventory *inventory, struct order_step *step,
         outcome_refuse(&outcome, STATUS_HOLD_EXPIRED, INVENTORY_FIELD_DONOR);
     } else if (outcome.status == STATUS_OK) {
         sale_inherit(inventory, step->hold, message);
+        step->prices =
+            rule_applies(inventory, RULE_MERGE_KEEPS_PRICES)
+                ? merge_prices(step->hold->prices, message->prices, &step->arena)
+                : step->prices;
     }
     if (last || outcome.status != STATUS_OK) {
         step_decide(inventory, step, &outcome);

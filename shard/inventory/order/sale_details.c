@@ -106,8 +106,9 @@ static void tally_line(const struct reporting *reporting, uint32_t index,
 {
     const struct inventory_hold_line *line = &reporting->order.lines[index];
     const struct line_details *own = &reporting->details.lines[index];
-    const struct line_money money =
+    struct line_money money =
         order_line_money(&reporting->order, &reporting->details, index);
+    money.refunded -= money.credit; /* report_money has that */
     const bool is_kit = line->kit_role == KIT_ROLE_KIT;
     const int64_t kept = price_line_kept(&reporting->order, index);
     const int64_t returned =
@@ -276,6 +277,64 @@ static void report_sku(const struct reporting *reporting, struct sale_sku had,
     sale_add_line(reporting->sale, lines[SALE_RETURNED], units[SALE_RETURNED]);
 }
 
+/* The line for what the order has charged beside its SKUs, which is negative for a credit. */
+static void sale_add_money(struct sale_row *sale, const struct sale_sku *sum,
+                           struct sale_line line)
+{
+    const wide_money nanos = price_nanos(&sum->total);
+    const struct inventory_money amount =
+        money_of(sum->total.currency, nanos < 0 ? -nanos : nanos);
+    line.action = SALE_ADJUSTED;
+    line.sku_id = slice_from_string(ORDER_MONEY_SKU);
+    line.sku_hash = sum->sku_hash;
+    line.price = sale_price_of(&amount);
+    line.value.flags |= nanos < 0 ? SALE_CREDIT : SALE_CHARGE;
+    sale_add_line(sale, line, 1);
+}
+
+/* Lines of money alone and credits count for the buyer's spend, and are no purchases. */
+static void report_money(const struct reporting *reporting, uint64_t key, bool report)
+{
+    struct sale_row *sale = reporting->sale;
+    bool reported = false;
+    wide amount = 0;
+    for (uint32_t i = 0; i < reporting->order.line_count; i++) {
+        const struct inventory_hold_line *line = &reporting->order.lines[i];
+        const struct line_details *own = &reporting->details.lines[i];
+        amount +=
+            (order_line_is_money(line->sku_id, line->granted) ? line_pieces_sum(own).value
+                                                              : 0) -
+            own->credit;
+    }
+    for (uint32_t i = 0; i < sale->sku_count; i++) {
+        reported = reported || sale->skus[i].sku_hash == key;
+    }
+    if (amount == 0 && !reported) {
+        return;
+    }
+    const struct inventory_money size =
+        order_amount(&reporting->details, level_clip(amount < 0 ? -amount : amount));
+    struct sale_price total = sale_price_of(&size);
+    struct sale_sku *sum = sale_sku_get(sale, key);
+    total.units *= amount < 0 ? -1 : 1;
+    total.nanos *= amount < 0 ? -1 : 1;
+    if (!price_equal(&sum->total, &total)) {
+        sum->total = total;
+        sale->unsaved = true;
+        if (report) {
+            sale_add_money(sale, sum,
+                           line_dated((struct sale_line){.version = reporting->version},
+                                      true,
+                                      reporting->first ? reporting->order.create_ms : 0));
+        }
+    }
+}
+
+static uint64_t sale_money_key(const struct inventory *inventory)
+{
+    return state_hash(inventory, slice_from_string(ORDER_MONEY_SKU));
+}
+
 static uint64_t sale_version(const struct inventory *inventory,
                              const struct sale_row *sale)
 {
@@ -324,7 +383,8 @@ void sale_follow_details(struct inventory *inventory, struct sale_row *sale, boo
         exchanged += reporting.details.lines[i].exchanged;
     }
     for (uint32_t i = 0; i < hold->line_count; i++) {
-        if (line_repeats_sku(hold, i)) {
+        if (line_repeats_sku(hold, i) ||
+            order_line_is_money(hold->lines[i].sku->node.id, hold->lines[i].granted)) {
             continue; /* a tally covers all lines of its SKU */
         }
         struct sale_sku *sku = sale_sku_get(sale, hold->lines[i].sku->node.hash);
@@ -338,6 +398,9 @@ void sale_follow_details(struct inventory *inventory, struct sale_row *sale, boo
                            exchanged > 0);
             }
         }
+    }
+    if (reporting.details.recorded && rule_applies(inventory, RULE_ORDER_REPORTS)) {
+        report_money(&reporting, sale_money_key(inventory), report);
     }
     if (sale->lines.size > size && reporting.version > inventory->apply.position.index) {
         sale->next_version = reporting.version + 1;
@@ -388,7 +451,9 @@ void sale_rename(struct inventory *inventory, struct sale_row *sale, struct slic
                    order_details_head(sale->hold->details).one_purchase, 0);
     sale_line_encode(&sale->lines, &renamed);
     for (uint32_t i = 0; i < sale->sku_count; i++) {
-        sale_add_moved(sale, &sale->skus[i], moved);
+        const bool money = sale->skus[i].sku_hash == sale_money_key(inventory) &&
+                           sale->skus[i].units[SALE_BOUGHT] == 0;
+        (money ? sale_add_money : sale_add_moved)(sale, &sale->skus[i], moved);
     }
     if (sale_line_changes_bucket(&renamed)) {
         sale->bucket = sale_buyer_bucket(buyer);

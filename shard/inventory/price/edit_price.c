@@ -233,7 +233,8 @@ void edit_price_message(const struct inventory *inventory, const struct order_st
         message->prices =
             hold_price_uses_of(inventory, prepares ? step->prices : step->hold->prices,
                                prepares ? NULL : step->hold, message->sku_hash, arena);
-    } else if (message->item_count > 0 && step->statement.size == 0) {
+    } else if (message->item_count > 0 && step->statement.size == 0 &&
+               !order_id_given(step->donor)) {
         price_terms_tell_expiry(step->prices, message->items[0].sku_id, message);
     }
 }
@@ -274,9 +275,14 @@ static void prices_stack(struct buffer *out, struct slice prices,
     for (prices_open(&reader, prices); prices_next(&reader, &item);) {
         if (item.kind & PRICE_LINE) {
             const struct price_units all = price_units_of(before, item.sku_id);
-            item.most = price_item_units(&item, all);
-            item.covered = !on_top;
-            item.below = on_top ? all : item.below;
+            item.most = on_top && item.covered ? item.most : price_item_units(&item, all);
+            item.covered = item.covered || !on_top;
+            if (on_top) { /* the lines of a merged cart may be stacked already */
+                item.below = (struct price_units){
+                    level_clip((wide)all.sold + item.below.sold),
+                    level_clip((wide)all.ordered + item.below.ordered),
+                    level_clip((wide)all.kept + item.below.kept)};
+            }
         }
         prices_append(out, &item);
     }
@@ -427,7 +433,8 @@ void edit_price_apply(struct inventory *inventory, const struct order_step *step
         }
         arena_close(&arena);
     }
-    if (step->prices.size > 0 || step_frees_limited_units(step)) {
+    if ((step->prices.size > 0 && !order_id_given(step->donor)) ||
+        step_frees_limited_units(step)) {
         hold_price_changed(inventory, hold);
     }
 }

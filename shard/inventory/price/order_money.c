@@ -73,7 +73,8 @@ static void money_add(struct line_money *sum, const struct line_details *line)
     sum->priced = sum->priced || line->priced;
     sum->paid =
         level_clip((wide)sum->paid + line_pieces_sum(line).value + line->refunded);
-    sum->refunded = level_clip((wide)sum->refunded + line->refunded);
+    sum->refunded = level_clip((wide)sum->refunded + line->refunded + line->credit);
+    sum->credit = level_clip((wide)sum->credit + line->credit);
 }
 
 struct line_money order_line_money(const struct inventory_hold *hold,
@@ -281,6 +282,7 @@ static void line_continue(struct line_details *from, struct line_details *to,
     to->refunded = to->exchanged = to->lost = to->damaged = to->ship_ms = to->return_ms =
         0;
     to->piece_count = 0;
+    to->credit = 0;
     to->pieces = arena_alloc(arena, (from->piece_count + 1) * sizeof *to->pieces);
     to->pieces += from->piece_count;
     while (units > 0 && from->piece_count > 0 &&

@@ -128,11 +128,13 @@ static uint64_t ledger_query_term(const struct inventory *inventory,
                                   struct ledger_search *search)
 {
     const struct inventory_movements_wanted *wanted = &query->wanted;
-    if (wanted->serial.size > 0 || wanted->lot.size > 0) {
-        search->term = wanted->serial.size > 0
-                           ? ledger_term(inventory, LEDGER_TERM_SERIAL, wanted->serial)
-                           : ledger_term(inventory, LEDGER_TERM_LOT, wanted->lot);
-        return 1; /* no older entry has either */
+    if (wanted->serial.size > 0) {
+        search->term = ledger_term(inventory, LEDGER_TERM_SERIAL, wanted->serial);
+        return 1; /* no older entry has one */
+    }
+    if (wanted->lot.size > 0) {
+        search->term = ledger_term_of_lot(inventory, wanted->lot);
+        return inventory->folded_from;
     }
     search->term = ledger_term(inventory, LEDGER_TERM_REFERENCE, wanted->reference);
     return wanted->reference.size > 0 ? inventory->indexed_from : 0;
@@ -150,7 +152,7 @@ static bool ledger_wanted(const struct inventory_query *query,
         !slice_equal(movement->reference, wanted->reference)) {
         return false;
     }
-    if ((wanted->lot.size != 0 && !slice_equal(movement->trace.lot, wanted->lot)) ||
+    if ((wanted->lot.size != 0 && !lot_names_alike(movement->trace.lot, wanted->lot)) ||
         (wanted->serial.size != 0 &&
          !ledger_has_serial(movement->trace.serials, wanted->serial))) {
         return false;
@@ -277,7 +279,8 @@ static enum status ledger_of_sku(const struct inventory *inventory,
                                  const struct inventory_query *query, struct arena *arena,
                                  struct ledger_position *at, struct inventory_answer *out)
 {
-    bool indexed = query->wanted.serial.size > 0 || query->wanted.lot.size > 0;
+    bool indexed = query->wanted.serial.size > 0 ||
+                   (query->wanted.lot.size > 0 && inventory->folded_from == 1);
     struct inventory_query own = *query;
     struct inventory_sku view;
     if (indexed) {

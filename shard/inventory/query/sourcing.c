@@ -40,6 +40,27 @@ static void sourcing_lend(const struct inventory *inventory, struct inventory_ho
     }
 }
 
+/* Keeps the first options that have the units together. The line's own location leads, or else one that has them all. */
+static uint32_t sourcing_split(struct sourcing_option *options, uint32_t count,
+                               const struct inventory_hold_line *line)
+{
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct sourcing_option option = options[i];
+        if (line->location_id.size > 0
+                ? slice_equal(option.location_id, line->location_id)
+                : option.units >= line->quantity) {
+            memmove(options + 1, options, i * sizeof *options);
+            options[0] = option;
+            break;
+        }
+    }
+    for (int64_t left = line->quantity; kept < count && left > 0; kept++) {
+        left -= options[kept].units;
+    }
+    return kept;
+}
+
 uint32_t inventory_sourcing(const struct inventory *inventory,
                             const struct inventory_hold_create *hold,
                             const struct inventory_hold_line *line,
@@ -59,9 +80,11 @@ uint32_t inventory_sourcing(const struct inventory *inventory,
     for (uint32_t i = 0; i < sku->level_count; i++) {
         const struct location_row *location = sku->levels[i]->location;
         const struct geo_point point = location_point(location);
-        if (lent[i] + hold_room_unnamed(sku->levels[i], hold, false) >= line->quantity) {
+        const wide room = lent[i] + hold_room_unnamed(sku->levels[i], hold, false);
+        if (room >= (hold->allow_split ? 1 : line->quantity)) {
             all[count++] = (struct sourcing_option){
                 .location_id = location->node.id,
+                .units = hold->allow_split ? level_clip(room) : 0,
                 .priority = location->view->routing.priority,
                 .distance_m = geo_known(hold->near) && geo_known(point)
                                   ? geo_vector_distance_m(&near, &location->vector)
@@ -69,6 +92,7 @@ uint32_t inventory_sourcing(const struct inventory *inventory,
         }
     }
     qsort(all, count, sizeof *all, sourcing_compare);
+    count = hold->allow_split ? sourcing_split(all, count, line) : count;
     count = count < SOURCING_OPTIONS_MAX ? count : SOURCING_OPTIONS_MAX;
     memcpy(out, all, count * sizeof *all);
     free(all);

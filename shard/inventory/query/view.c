@@ -56,6 +56,10 @@ void view_level(const struct level_row *level, struct arena *arena,
     memcpy(out->buckets, level->buckets, sizeof out->buckets);
     out->available = level_clip(level_available(level->buckets));
     out->shortfall = level_clip(view_shortfall(level->buckets));
+    out->deficit = rule_applies(level->location->inventory, RULE_OPENING_RECEIPT)
+                       ? level_clip(level->buckets[STOCK_BUCKET_ON_HAND] -
+                                    level_balance(level, STOCK_BUCKET_ON_HAND))
+                       : 0;
     out->etag = level->etag;
     out->update_ms = level->update_ms;
     allot_view(level, arena, out);

@@ -257,6 +257,7 @@ void flush_shard_stored(const struct inventory *inventory, struct stored_shard *
         .movement_count = inventory->movement_count,
         .chunk_next = inventory->chunk_next,
         .indexed_from = inventory->indexed_from,
+        .folded_from = inventory->folded_from,
     };
 }
 

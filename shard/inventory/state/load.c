@@ -80,6 +80,7 @@ static enum status load_shard_row(struct load *load, const struct key_state *key
         inventory->movement_count = shard.movement_count;
         inventory->chunk_next = shard.chunk_next;
         inventory->indexed_from = shard.indexed_from;
+        inventory->folded_from = shard.folded_from;
         return STATUS_OK;
     }
     reader_init(&reader, key->id);

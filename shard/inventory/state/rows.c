@@ -145,5 +145,9 @@ static void shard_wire(struct wire *wire, struct stored_shard *shard)
         wire_u64(wire, &shard->indexed_from);
         wire_require(wire, shard->indexed_from != 0);
     }
+    if (wire_has_tail(wire, shard->folded_from != 0)) {
+        wire_u64(wire, &shard->folded_from);
+        wire_require(wire, shard->folded_from != 0);
+    }
 }
 WIRE_RECORD(struct stored_shard, shard_wire, rows_shard_encode, rows_shard_decode)

@@ -70,6 +70,7 @@ struct stored_shard {
     uint64_t movement_count;
     uint64_t chunk_next;
     uint64_t indexed_from;
+    uint64_t folded_from;
 };
 struct stored_count {
     struct slice location_id;

@@ -633,6 +633,7 @@ void state_hold_forget(struct inventory *inventory, struct hold_row *hold)
     }
     free((void *)(uintptr_t)hold->prices.data);
     free((void *)(uintptr_t)hold->details.data);
+    free(hold->owns_channel ? (void *)(uintptr_t)hold->channel.data : NULL);
     free(hold);
 }
 

@@ -145,8 +145,11 @@ static void ledger_index_movement(struct inventory *inventory,
                                                 movement->reference));
     }
     if (movement->trace.lot.size > 0) {
-        ledger_index_add(inventory,
-                         ledger_term(inventory, LEDGER_TERM_LOT, movement->trace.lot));
+        ledger_index_add(
+            inventory,
+            inventory->folded_from != 0
+                ? ledger_term_of_lot(inventory, movement->trace.lot)
+                : ledger_term(inventory, LEDGER_TERM_LOT, movement->trace.lot));
     }
     while (serials.size > 0) {
         ledger_index_add(inventory, ledger_term(inventory, LEDGER_TERM_SERIAL,

@@ -14,6 +14,11 @@ uint64_t ledger_term(const struct inventory *inventory, enum ledger_term_kind ki
     return hash64(text, inventory->options.hash_seed + kind) & INDEX_TERM_MASK;
 }
 
+uint64_t ledger_term_of_lot(const struct inventory *inventory, struct slice name)
+{
+    return lot_block_hash(inventory, name) & INDEX_TERM_MASK;
+}
+
 uint64_t ledger_term_of_order(const struct inventory *inventory,
                               struct inventory_hold_id id)
 {

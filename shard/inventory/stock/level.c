@@ -263,10 +263,19 @@ static void level_remember(struct inventory *inventory, struct level_row *level,
                            const int64_t buckets[STOCK_BUCKET_COUNT],
                            const struct level_change *change)
 {
+    wide lost = level_sound(level->buckets) - level_sound(buckets);
+    if (lost > 0 && buckets[STOCK_BUCKET_COMMITTED] > 0 &&
+        level_sound(buckets) < buckets[STOCK_BUCKET_COMMITTED] &&
+        (change->reason == STOCK_REASON_SALE ||
+         (change->reason == STOCK_REASON_FULFIL &&
+          inventory->apply.cover != COVER_DATED)) &&
+        rule_applies(inventory, RULE_SOLD_UNITS_BACKORDER)) {
+        level_orders_get(level)->sold += lost;
+        state_changed(&inventory->refills, &level->orders->refill);
+    }
     if (level->orders == NULL || !state_level_2(inventory)) {
         return;
     }
-    wide lost = level_sound(level->buckets) - level_sound(buckets);
     if (change->reason == STOCK_REASON_UNSHIP) { /* a later value may include the units */
         lost += buckets[STOCK_BUCKET_COMMITTED] - level->buckets[STOCK_BUCKET_COMMITTED];
     }

@@ -48,12 +48,25 @@ bool level_date_changes(struct inventory *inventory, struct level_row *level,
             buckets[i] = level->buckets[i];
             continue;
         }
+        wide effect = delta;
+        if (i == STOCK_BUCKET_ON_HAND && !change->replayed &&
+            rule_applies(inventory, RULE_OPENING_RECEIPT)) {
+            const bool receipt = delta > 0 && change->reason != STOCK_REASON_RETURN &&
+                                 change->reason != STOCK_REASON_UNSHIP &&
+                                 change->reason != STOCK_REASON_SALE;
+            effect += level_history_forgive(inventory, level, delta, change->occurred_ms,
+                                            receipt);
+        }
         if (level_counted(inventory, level, i)) {
             (void)count_correct(inventory, level, change->occurred_ms, delta);
         }
-        wide balance = level_balance(level, i) + delta;
+        if (effect != delta && level_counted(inventory, level, i)) {
+            /* What is forgiven has not moved, so it precedes any baseline. */
+            (void)count_correct(inventory, level, 1, level_clip(effect - delta));
+        }
+        wide balance = level_balance(level, i) + effect;
         level_history_change(inventory, level, i, delta, change->occurred_ms);
-        if (buckets[i] < 0 || balance != buckets[i]) {
+        if (buckets[i] < 0 || balance != buckets[i] || effect != delta) {
             buckets[i] = level_settle(inventory, level, i, balance);
         }
         any = true;

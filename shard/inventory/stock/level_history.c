@@ -5,6 +5,7 @@
  *     u8 kind << 4 | bucket, zigzag time less that of the record before, then
  *     CHANGE: zigzag delta      SPAN: zigzag sum, varint length in ms, varint decreases
  *     DEFICIT: zigzag units; its time is 0
+ *     OPENING: zigzag sum of the changes before its time, which is that of the earliest receipt, or 0
  */
 #include <stdlib.h>
 
@@ -19,6 +20,7 @@ enum record_kind {
     RECORD_SPAN = 4,
     RECORD_DEFICIT = 5, /* level 3 */
     RECORD_SET = 6,     /* level 4: a floor that an undated value has left */
+    RECORD_OPENING = 7, /* level 5 */
 };
 
 enum {
@@ -45,6 +47,7 @@ struct records {
     int64_t floor_ms[HISTORY_BUCKETS];
     int64_t set_ms[HISTORY_BUCKETS];
     int64_t deficit[HISTORY_BUCKETS];
+    struct record opening; /* of on_hand, until that gets a value; no kind: none */
     struct record changes[HISTORY_RECORDS_MAX];
     uint32_t count;
 };
@@ -87,7 +90,7 @@ WIRE_INLINE void history_record_wire(struct wire *wire, struct record *record,
         last_ms += wire_varint(wire, (uint64_t)(record->last_ms - record->first_ms));
         wire_clipped(wire, &record->decreases);
     }
-    wire_require(wire, record->kind >= RECORD_VALUE && record->kind <= RECORD_SET);
+    wire_require(wire, record->kind >= RECORD_VALUE && record->kind <= RECORD_OPENING);
     wire_require(wire, record->kind != RECORD_DEFICIT || record->sum > 0);
     wire_require(wire, record->bucket != 0 && (int)record->bucket < HISTORY_BUCKETS);
     wire_require(wire, first_ms >= 0 && last_ms <= HISTORY_TIME_MAX);
@@ -210,6 +213,7 @@ static void records_read(const struct level_history *history, struct records *ou
     memset(out->set_ms, 0, sizeof out->set_ms);
     memset(out->deficit, 0, sizeof out->deficit);
     out->count = 0;
+    out->opening = (struct record){0};
     record_reader_init(&from, history);
     while (record_next(&from, &record)) {
         if (record.kind == RECORD_VALUE) {
@@ -218,6 +222,8 @@ static void records_read(const struct level_history *history, struct records *ou
             out->set_ms[record.bucket] = out->floor_ms[record.bucket] = record.first_ms;
         } else if (record.kind == RECORD_FLOOR) {
             out->floor_ms[record.bucket] = record.first_ms;
+        } else if (record.kind == RECORD_OPENING) {
+            out->opening = record;
         } else if (record.kind == RECORD_DEFICIT) {
             out->deficit[record.bucket] = record.sum;
         } else {
@@ -258,6 +264,9 @@ static void records_write(struct inventory *inventory, struct level_row *level,
             record.first_ms > records->set_ms[i]) {
             history_append(inventory, level, &record);
         }
+    }
+    if (records->opening.kind == RECORD_OPENING) {
+        history_append(inventory, level, &records->opening);
     }
     for (uint32_t i = 0; i < records->count; i++) {
         history_append(inventory, level, &records->changes[i]);
@@ -437,6 +446,8 @@ bool level_history_value(struct inventory *inventory, struct level_row *level,
         records.changes[kept++] = change;
     }
     records.count = kept;
+    records.opening =
+        bucket == STOCK_BUCKET_ON_HAND ? (struct record){0} : records.opening;
     records.floor_ms[bucket] = time_ms;
     records.set_ms[bucket] = !dated && state_level_4(inventory) ? time_ms : 0;
     if (dated || records.value_ms[bucket] > time_ms) {
@@ -445,6 +456,76 @@ bool level_history_value(struct inventory *inventory, struct level_row *level,
     records_write(inventory, level, &records);
     *value = level_clip(sum);
     return true;
+}
+
+/* --- The earliest receipt ---------------------------------------------------------------- */
+
+static struct record history_opening(const struct level_history *history)
+{
+    struct record_reader from;
+    struct record record;
+    record_reader_init(&from, history);
+    while (record_next(&from, &record) && !record_changes(&record)) {
+        if (record.kind == RECORD_OPENING) {
+            return record;
+        }
+    }
+    return (struct record){0};
+}
+
+/* Whether on_hand has had no value and no change. A deficit from before feature level 5 stays. */
+static bool records_unopened(const struct records *records)
+{
+    for (uint32_t i = 0; i < records->count; i++) {
+        if (records->changes[i].bucket == STOCK_BUCKET_ON_HAND) {
+            return false;
+        }
+    }
+    return (records->deficit[STOCK_BUCKET_ON_HAND] |
+            records->value_ms[STOCK_BUCKET_ON_HAND] |
+            records->floor_ms[STOCK_BUCKET_ON_HAND]) == 0;
+}
+
+static wide opening_forgiven(const struct record *opening)
+{
+    return opening->first_ms != 0 && opening->sum < 0 ? -(wide)opening->sum : 0;
+}
+
+int64_t level_history_forgive(struct inventory *inventory, struct level_row *level,
+                              int64_t delta, int64_t occurred_ms, bool receipt)
+{
+    const struct record before = occurred_ms > 0 || delta > 0
+                                     ? history_opening(level->history)
+                                     : (struct record){0};
+    const int64_t time_ms = history_time(inventory, occurred_ms);
+    struct records records;
+    if (before.kind != RECORD_OPENING ? level->buckets[STOCK_BUCKET_ON_HAND] != 0
+        : before.first_ms == 0        ? !receipt
+                                      : time_ms >= before.first_ms) {
+        return 0;
+    }
+    records_read(level->history, &records);
+    if (before.kind != RECORD_OPENING && !records_unopened(&records)) {
+        return 0;
+    }
+    wide sum =
+        before.first_ms != 0 ? before.sum : level_balance(level, STOCK_BUCKET_ON_HAND);
+    for (uint32_t i = 0; receipt && i < records.count; i++) {
+        const struct record *change = &records.changes[i];
+        sum -= change->bucket == STOCK_BUCKET_ON_HAND && change->last_ms >= time_ms &&
+                       (before.first_ms == 0 || change->first_ms < before.first_ms)
+                   ? change->sum
+                   : 0;
+    }
+    /* Changes that were dropped may be later than the receipt, so they count. */
+    sum =
+        receipt && time_ms < records.floor_ms[STOCK_BUCKET_ON_HAND] && sum < 0 ? 0 : sum;
+    records.opening = (struct record){.kind = RECORD_OPENING,
+                                      .bucket = STOCK_BUCKET_ON_HAND,
+                                      .first_ms = receipt ? time_ms : before.first_ms,
+                                      .sum = level_clip(receipt ? sum : sum + delta)};
+    records_write(inventory, level, &records);
+    return level_clip(opening_forgiven(&records.opening) - opening_forgiven(&before));
 }
 
 int64_t level_history_deficit(const struct level_history *history,

@@ -296,7 +296,7 @@ static void replay_movement(struct inventory *inventory, struct replayed_change 
                        change.reference);
         return;
     }
-    change.keeps_allotments = true;
+    change.keeps_allotments = change.replayed = true;
     change.shipped_from = movement->levels[0].location_id;
     for (uint32_t side = 0; side < movement->level_count; side++) {
         struct stock_target *target = &replayed->targets[side];

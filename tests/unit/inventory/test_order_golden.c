@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The commands, messages and rows of feature levels 2 and 3 keep their bytes. */
+/* The commands, messages and rows of each feature level keep their bytes. */
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "shard/replica/command.h"
 #include "tests/lib/test.h"
-#include "tests/unit/inventory/shop.h"
+#include "tests/unit/inventory/shop_record.h"
 
 static void put_hex(FILE *out, struct slice bytes, char after)
 {
@@ -276,6 +276,34 @@ static void life_of_a_growing_cart(FILE *out, struct shop *shop)
     }
 }
 
+static void life_of_reports(FILE *out, struct shop *shop)
+{
+    struct order_fact facts[] = {
+        {FACT_SHIPPED, .id = S("parcel"), .sku_id = S(shop->skus[0]),
+         .location_id = S("L1"), .quantity = 2, .time_ms = WORLD_START_MS - 3000,
+         .line = FACT_NO_LINE},
+        {FACT_DAMAGED, .id = S("return"), .sku_id = S(shop->skus[0]),
+         .location_id = S("L2"), .quantity = 1, .time_ms = WORLD_START_MS - 2000,
+         .line = FACT_NO_LINE}};
+    struct order_statement reports[] = {
+        shop_statement(shop, "1", 7, "A:3@L1 s1 =3000 B:1@L1 =500"),
+        shop_statement(shop, "1", 1, "")};
+    reports[0].sells = true;
+    reports[1].reporter = S("warehouse");
+    reports[1].facts = (struct fact_list){facts, sizeof facts / sizeof *facts,
+                                          sizeof facts / sizeof *facts};
+    shop_set(shop, "B@L1", 1);
+    for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
+        reports[i].merges = true;
+        EXPECT_OK(shop_record_as(shop, reports[i], (struct inventory_hold_id){0}));
+        put_command(out, shop, &shop->last);
+    }
+    ask(out, shop, shop_adjust_command(shop, "A@L1", 5));
+    struct inventory_command sale = shop_adjust_command(shop, "B@L1", -1);
+    sale.stock_adjust.reason = STOCK_REASON_SALE;
+    ask(out, shop, sale);
+}
+
 static void put_rows(FILE *out, struct world *world)
 {
     const struct store_scan scan = {.descending = false};
@@ -369,4 +397,9 @@ TEST(order_golden, the_places_of_a_cart_that_has_grown_keep_their_bytes)
 {
     expect_golden("golden/inventory/places_3.txt", FEATURE_LEVEL_3,
                   life_of_a_growing_cart);
+}
+
+TEST(order_golden, reports_and_opening_receipts_keep_their_bytes)
+{
+    expect_golden("golden/inventory/reports_5.txt", FEATURE_LEVEL_5, life_of_reports);
 }

@@ -57,7 +57,7 @@ static enum status replay(struct shop *copy, struct inventory_hold_id id,
 }
 
 /* Returns the units of the order in one count, without those of kits, which follow their parts. */
-static int64_t stated_units(struct order_statement statement, enum stated_count count)
+static int64_t statement_sum(struct order_statement statement, enum stated_count count)
 {
     int64_t units = 0;
     for (uint32_t i = 0; i < statement.line_count; i++) {
@@ -80,7 +80,7 @@ static void expect_restored(struct shop *shop, struct shop *copy,
     EXPECT_EQ(order_money(&after).paid, order_money(&before).paid);
     EXPECT_EQ(order_money(&after).refunded, order_money(&before).refunded);
     for (enum stated_count count = 0; count < STATED_COUNT_COUNT; count++) {
-        EXPECT_EQ(stated_units(restored, count), stated_units(stored, count));
+        EXPECT_EQ(statement_sum(restored, count), statement_sum(stored, count));
     }
 }
 

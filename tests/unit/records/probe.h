@@ -17,18 +17,18 @@
     X(location, 0x4aecba6a3dc08ee8, 0x05b881803333b15a)                                  \
     X(alias, 0xffd871fd51b10a57, 0xb39856ade7e8373a)                                     \
     X(level, 0x9e772bc85f239978, 0xbc52bbd2bc2b1545)                                     \
-    X(level_history, 0xb6fed5e3ffd5ae3e, 0x4da6ee6b2a3a80f0)                             \
+    X(level_history, 0xb6fed5e3ffd5ae3e, 0x39555ecd8d663c03)                             \
     X(hold, 0x4b66e223a3d53670, 0x0d6f112013e2a20e)                                      \
     X(part, 0xda8f61b0cfceed00, 0x9dcda195972f9dbb)                                      \
     X(order_step, 0xf0fb2f35942e5e99, 0x66e2a6117611b763)                                \
     X(count, 0x6f728975263f3cc1, 0xa23329efd88e7199)                                     \
     X(count_line, 0xe0518a90521096e4, 0x1eff84ec5dc2a734)                                \
-    X(sku_shard, 0x0c28b356cd83174c, 0x4592ced5451927ab)                                 \
+    X(sku_shard, 0x0c28b356cd83174c, 0x2c32ba40280a28e3)                                 \
     X(heritage, 0xcc43eee40e4ceb79, 0x65b539e151608126)                                  \
     X(ledger_floor, 0x94fd2c01c898ed6b, 0xf07e8b67f6aa6fe5)                              \
     X(ledger, 0xa2742990e84b1f6f, 0x65e8d2ba29ac3249)                                    \
     X(hold_events, 0x01d8e667b2e5615f, 0x7cfac6ef1366a112)                               \
-    X(result, 0x3e257fb2db722025, 0xec4ac2e70ce27b8b)                                    \
+    X(result, 0x3e257fb2db722025, 0xe75fd29aaa6ef71f)                                    \
     X(request, 0x337c2762e8ac5ad0, 0x7cb7104075d48fe8)                                   \
     X(source, 0x3bc8a5be3e5af834, 0x40943732b5353242)                                    \
     X(sale, 0xea1c39ab2b1619f7, 0xbaf9dd73fae3e9e9)                                      \
