@@ -5,8 +5,6 @@
 
 enum {
     BUYERS_PER_CALL = 1000,
-    CASE_BIT = 'a' - 'A',
-    SPELLING_CHOICES_MAX = 8, /* each doubles the lookups */
 };
 
 static int64_t bucket_change(const json_t *movement, const char *bucket)
@@ -82,82 +80,13 @@ static enum command_exit shipments_read(struct cli *cli, json_t *filter, json_t 
     return result == COMMAND_FAILED ? cli_failed(cli) : result;
 }
 
-static bool is_letter(uint8_t byte)
-{
-    return (byte | CASE_BIT) >= 'a' && (byte | CASE_BIT) <= 'z';
-}
-
-static void case_set(uint8_t *byte, bool upper)
-{
-    if (is_letter(*byte)) {
-        *byte = (uint8_t)(upper ? *byte & ~CASE_BIT : *byte | CASE_BIT);
-    }
-}
-
-/* Adds the name with every choice of case for its letters, or else for the initials of its words. */
-static bool spellings_add(json_t *spellings, const char *name, bool by_word)
-{
-    struct buffer text = {0};
-    size_t places[SPELLING_CHOICES_MAX], count = 0;
-    bool complete = true;
-    buffer_append(&text, name, strlen(name) + 1);
-    for (size_t at = 0; at < text.size; at++) {
-        case_set(&text.data[at], false);
-        if (is_letter(text.data[at]) &&
-            !(by_word && at > 0 && is_letter(text.data[at - 1]))) {
-            complete = count < SPELLING_CHOICES_MAX;
-            if (complete) {
-                places[count++] = at;
-            }
-        }
-    }
-    for (unsigned choice = 0; complete && choice < 1U << count; choice++) {
-        for (size_t i = 0; i < count; i++) {
-            case_set(&text.data[places[i]], (choice >> i & 1) != 0);
-        }
-        json_object_set_new(spellings, (const char *)text.data, json_null());
-    }
-    buffer_close(&text);
-    return complete;
-}
-
-/* The names to look up, as keys. A block ignores case, but the ledger's index has exact names. */
-static json_t *lot_spellings(const char *name)
-{
-    json_t *spellings = json_pack("{s:n}", name);
-    if (spellings_add(spellings, name, false)) {
-        return spellings;
-    }
-    struct buffer upper = {0};
-    buffer_append(&upper, name, strlen(name) + 1);
-    for (size_t at = 0; at < upper.size; at++) {
-        case_set(&upper.data[at], true);
-    }
-    json_object_set_new(spellings, (const char *)upper.data, json_null());
-    buffer_close(&upper);
-    (void)spellings_add(spellings, name, true);
-    (void)fprintf(stderr,
-                  "souk: warning: a lot of over %d letters is not looked up in every mix "
-                  "of upper and lower case; "
-                  "check its spelling with souk stock movements\n",
-                  SPELLING_CHOICES_MAX);
-    return spellings;
-}
-
 /* One row for each order and SKU that shipped such units, unless all of that was undone. */
 static enum command_exit shipments_list(struct cli *cli, json_t *filter, json_t *rows)
 {
     bool newest_first = field_text(filter, "sku_id")[0] != '\0';
-    json_t *spellings = lot_spellings(field_text(filter, "lot"));
     json_t *orders = json_object(), *row;
-    enum command_exit result = COMMAND_OK;
+    const enum command_exit result = shipments_read(cli, filter, orders);
     const char *key;
-    for (void *at = json_object_iter(spellings); at != NULL && result == COMMAND_OK;
-         at = json_object_iter_next(spellings, at)) {
-        json_t *request = json_copy(filter);
-        output_text(request, "lot", json_object_iter_key(at));
-        result = shipments_read(cli, request, orders);
-    }
     json_object_foreach(orders, key, row)
     {
         if (shipment_stands(json_object_get(row, "units"), newest_first)) {
@@ -166,8 +95,7 @@ static enum command_exit shipments_list(struct cli *cli, json_t *filter, json_t 
         }
     }
     json_decref(orders);
-    json_decref(spellings);
-    json_decref(filter);
+
     return result;
 }
 

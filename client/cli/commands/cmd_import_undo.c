@@ -100,15 +100,18 @@ static void undo_attempt(const struct undo_job *job, struct cli *cli,
     for (size_t i = 0; i < json_array_size(out->request) && cli->error.code == SOUK_OK &&
                        !cli_switch(cli, "dry-run");
          i++) {
-        (void)cli_rpc_try(cli, "StockService/AdjustStock",
-                          json_incref(json_array_get(out->request, i)), &response);
+        json_t *request = json_array_get(out->request, i);
+        (void)cli_rpc_try(cli,
+                          json_object_get(request, "adjustment") != NULL
+                              ? "StockService/AdjustStock"
+                              : "StockService/SetStock",
+                          json_incref(request), &response);
         json_decref(response);
         response = NULL;
     }
     if (json_is_object(out->request) && !cli_switch(cli, "dry-run")) {
-        (void)cli_rpc_try(cli,
-                          stock ? "StockService/SetStock" : "CatalogService/UpsertSku",
-                          json_incref(out->request), &response);
+        (void)cli_rpc_try(cli, "CatalogService/UpsertSku", json_incref(out->request),
+                          &response);
     }
     json_decref(response);
     json_decref(stored);

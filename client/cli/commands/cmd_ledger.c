@@ -6,6 +6,7 @@
 #include "client/cli/commands/cmd_orphan.h"
 #include "client/cli/commands/ledger_audit.h"
 #include "client/cli/core/cli_rpc.h"
+#include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
 
 struct audit_run {
@@ -14,6 +15,7 @@ struct audit_run {
     struct progress progress;
     uint64_t done;
     json_t *orphans; /* NULL: they were not checked */
+    json_t *deficits;
 };
 
 static void audit_step(struct audit_run *run, size_t rows)
@@ -118,6 +120,45 @@ static bool audit_show_orphans(struct audit_run *run)
     return true;
 }
 
+/* A server of an earlier release lists all levels, none of them with a deficit. */
+static bool audit_deficits(struct cli *cli, json_t *out)
+{
+    struct cli_pager pager = {.cli = cli,
+                              .method = "StockService/ListStockLevels",
+                              .request = json_pack("{s:b,s:i}", "deficit_only", true,
+                                                   "page_size", CLI_PAGE_ROWS)};
+    bool known = true;
+    while (known && cli_pager_next(&pager)) {
+        const json_t *levels = json_object_get(pager.response, "levels");
+        for (size_t i = 0; known && i < json_array_size(levels); i++) {
+            const json_t *level = json_array_get(levels, i);
+            known = field_number(level, "deficit") > 0;
+            if (known) {
+                json_array_append_new(
+                    out,
+                    json_pack("{s:s,s:s,s:I}", "sku_id", field_text(level, "sku_id"),
+                              "location_id", field_text(level, "location_id"), "deficit",
+                              (json_int_t)field_number(level, "deficit")));
+            }
+        }
+    }
+    cli_pager_close(&pager);
+    return pager.result == COMMAND_OK;
+}
+
+/* A deficit is no fault of the ledger, so it leaves the exit status alone. */
+static void audit_show_deficits(const json_t *deficits)
+{
+    for (size_t i = 0; i < json_array_size(deficits); i++) {
+        const json_t *level = json_array_get(deficits, i);
+        (void)fprintf(stderr,
+                      "souk: warning: %s at %s has a deficit of %lld; report the missing "
+                      "receipt, or count it\n",
+                      field_text(level, "sku_id"), field_text(level, "location_id"),
+                      (long long)field_number(level, "deficit"));
+    }
+}
+
 static void audit_drift(void *context, const struct ledger_drift *drift)
 {
     json_t *object = json_object();
@@ -147,6 +188,9 @@ static enum command_exit audit_show(struct audit_run *run)
     if (run->orphans != NULL) {
         json_object_set(extra, "orphans", run->orphans);
     }
+    if (json_array_size(run->deficits) > 0) {
+        json_object_set(extra, "deficits", run->deficits);
+    }
     drifted = json_array_size(rows);
     fprintf(stderr, "%llu levels, %llu movements: %s\n",
             (unsigned long long)totals.levels, (unsigned long long)totals.movements,
@@ -166,6 +210,7 @@ static enum command_exit audit_show(struct audit_run *run)
         fprintf(stderr, "%llu movements do not begin where the one before them ended\n",
                 (unsigned long long)totals.broken);
     }
+    audit_show_deficits(run->deficits);
     bool orphaned = audit_show_orphans(run);
     return drifted == 0 && totals.broken == 0 && !orphaned ? COMMAND_OK
                                                            : COMMAND_UNHEALTHY;
@@ -222,7 +267,9 @@ enum command_exit cli_stock_audit(struct cli *cli)
     }
     progress_init(&run.progress, stderr, isatty(STDERR_FILENO) == 1);
     progress_begin(&run.progress, "audit", audit_size(cli), progress_now_us());
-    read = audit_levels(&run) && audit_movements(&run);
+    run.deficits = json_array();
+    read =
+        audit_levels(&run) && audit_movements(&run) && audit_deficits(cli, run.deficits);
     progress_end(&run.progress, run.done, progress_now_us());
     if (!read || !audit_orphans(&run)) {
         result = cli_failed(cli);
@@ -233,6 +280,7 @@ enum command_exit cli_stock_audit(struct cli *cli)
         result = audit_show(&run);
     }
     ledger_audit_free(run.audit);
+    json_decref(run.deficits);
     json_decref(run.orphans);
     return result;
 }

@@ -575,7 +575,7 @@ static const struct export_kind export_kinds[] = {
       "line_reference",  "kit_line_id",   "line_total",  "line_refund",   "line_currency",
       "unit_list_price", "list_currency", "unit_cost",   "cost_currency", "lost",
       "damaged",         "ship_time",     "return_time", "customer_id",   "visitor_id",
-      "exchanged",       "kit_position"},
+      "exchanged",       "kit_position",  "shipments",   "returns",       "report_state"},
      export_orders,
      NULL,
      true},

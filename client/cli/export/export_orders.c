@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/export/export_orders.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "client/cli/core/field.h"
@@ -178,6 +179,15 @@ static void export_units(const json_t *line, json_t *row)
     }
 }
 
+/* As JSON text, which is the same in every format. */
+static void export_facts(const json_t *hold, const char *key, json_t *row)
+{
+    const json_t *facts = json_object_get(hold, key);
+    char *text = json_array_size(facts) > 0 ? json_dumps(facts, JSON_COMPACT) : NULL;
+    output_text(row, key, text != NULL ? text : "");
+    free(text);
+}
+
 void export_order(json_t *hold, json_t *rows)
 {
     const struct output output = {.format = OUTPUT_JSONL};
@@ -188,6 +198,8 @@ void export_order(json_t *hold, json_t *rows)
     json_t *summed = json_object();
     json_object_del(order, "prices");
     json_object_del(order, "totals");
+    json_object_del(order, "shipments");
+    json_object_del(order, "returns");
     for (size_t i = 0; i < json_array_size(lines); i++) {
         json_t *row = json_copy(order);
         json_object_set_new(row, "line", json_integer((json_int_t)i));
@@ -196,6 +208,11 @@ void export_order(json_t *hold, json_t *rows)
             export_price(hold, prices, summed, row);
         }
         export_sale(hold, json_array_get(json_object_get(hold, "lines"), i), row);
+        if (i == 0) {
+            export_facts(hold, "shipments", row);
+            export_facts(hold, "returns", row);
+            field_copy(row, hold, "report_state");
+        }
         json_array_append_new(rows, row);
     }
     json_decref(summed);

@@ -13,7 +13,7 @@
 #include "client/include/souk/souk.h"
 
 enum {
-    EXPORT_COLUMNS_MAX = 48,
+    EXPORT_COLUMNS_MAX = 53,
 };
 
 enum export_format {

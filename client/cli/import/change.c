@@ -15,20 +15,31 @@ enum {
     CHANGE_LIST_FACTOR = 5, /* of a new list price against the SKU's own */
 };
 
-bool change_writes_price(const struct souk_import_row *record)
+static bool change_writes(const struct souk_import_row *record, const char *path)
 {
     for (size_t i = 0; i < record->update_mask_count; i++) {
-        if (strcmp(record->update_mask[i], "price") == 0) {
+        if (strcmp(record->update_mask[i], path) == 0) {
             return true;
         }
     }
     return false;
 }
 
+bool change_writes_price(const struct souk_import_row *record)
+{
+    return change_writes(record, "price");
+}
+
+bool change_writes_state(const struct souk_import_row *record)
+{
+    return record->kind == SOUK_IMPORT_SKU && change_writes(record, "state");
+}
+
 bool change_concerns(const struct souk_import_row *record)
 {
     return record->kind == SOUK_IMPORT_STOCK || record->kind == SOUK_IMPORT_LIST_PRICE ||
-           change_writes_price(record) || import_sale_entry(record) != NULL;
+           change_writes_price(record) || change_writes_state(record) ||
+           import_sale_entry(record) != NULL;
 }
 
 const char *change_sku_id(const struct souk_import_row *record)
@@ -51,6 +62,9 @@ bool change_writes_zero(const struct souk_import_row *record)
     const struct souk_import_list_price *price = &record->record.list_price;
     if (record->kind == SOUK_IMPORT_STOCK) {
         return stock->on_hand - stock->damaged <= stock->quality_control;
+    }
+    if (change_writes_state(record) && record->record.sku.state != SOUK_SKU_ACTIVE) {
+        return true;
     }
     return record->kind == SOUK_IMPORT_LIST_PRICE
                ? price->remove || change_amount(price->price) <= 0
@@ -259,6 +273,32 @@ static void change_add_sale(struct change *change, const struct souk_import_row 
     json_decref(next);
 }
 
+/* Taking a SKU off sale leaves nothing to sell, as a level of 0 does. `price` is its own, and may be NULL. */
+static void change_add_state(struct change *change, const struct souk_import_row *record,
+                             const json_t *sku, const json_t *price)
+{
+    static const char *const states[] = {[SOUK_SKU_DRAFT] = "SKU_STATE_DRAFT",
+                                         [SOUK_SKU_ACTIVE] = "SKU_STATE_ACTIVE",
+                                         [SOUK_SKU_RETIRED] = "SKU_STATE_RETIRED"};
+    const char *const sides[][2] = {{"before", field_text(sku, "state")},
+                                    {"after", states[record->record.sku.state]}};
+    if (strcmp(sides[0][1], sides[1][1]) == 0) {
+        return;
+    }
+    if (change->json == NULL) {
+        change->json = change_json(record, json_deep_copy(price), json_deep_copy(price));
+    }
+    for (size_t i = 0; i < 2; i++) {
+        json_t *values = json_object();
+        json_object_update(values, json_object_get(change->json, sides[i][0]));
+        output_text(values, "state", sides[i][1]);
+        json_object_set_new(change->json, sides[i][0], values);
+    }
+    change->verdict = CHANGE_ALTERED;
+    change->zeroed |= field_is(sku, "state", states[SOUK_SKU_ACTIVE]);
+    change->drastic |= change->zeroed;
+}
+
 struct change change_of_price(const struct souk_import_row *record, const json_t *sku,
                               int64_t now_ms)
 {
@@ -277,8 +317,8 @@ struct change change_of_price(const struct souk_import_row *record, const json_t
         const struct souk_money old = field_money(before != NULL ? before : sku, "price");
         change.json = change_json(record, json_incref(before), json_incref(after));
         change.verdict = before != NULL ? CHANGE_ALTERED : CHANGE_ADDED;
-        change.zeroed =
-            change_writes_zero(record) && (before == NULL || change_amount(old) > 0);
+        change.zeroed = (price.remove || change_amount(price.price) <= 0) &&
+                        (before == NULL || change_amount(old) > 0);
         change.zeroed |= before != NULL && !change_has_ended(before, now_ms) &&
                          change_has_ended(after, now_ms);
         change.drastic =
@@ -291,6 +331,11 @@ struct change change_of_price(const struct souk_import_row *record, const json_t
     }
     if (import_sale_entry(record) != NULL) {
         change_add_sale(&change, record, sku, before, after, now_ms);
+    }
+    if (sku != NULL && change_writes_state(record)) {
+        change_add_state(&change, record, sku, before);
+    } else if (change_writes_state(record)) {
+        change.verdict = CHANGE_ADDED;
     }
     if (sku == NULL && (listed || record->record.sku.etag != NULL)) {
         change = (struct change){.verdict = CHANGE_UNKNOWN_SKU, .json = change.json};

@@ -25,9 +25,9 @@ struct change {
     json_t *json; /* the caller's; NULL with CHANGE_NONE */
 };
 
-/* Whether the record writes a level or a price. */
+/* Whether the record writes a level, a price or a SKU's state. */
 bool change_concerns(const struct souk_import_row *record);
-/* Whether it writes no sellable units, or no price above 0. */
+/* Whether it writes no sellable units, no price above 0, or a state that is not for sale. */
 bool change_writes_zero(const struct souk_import_row *record);
 const char *change_sku_id(const struct souk_import_row *record);
 /* `level` is NULL if the store has none. */
@@ -45,6 +45,7 @@ json_t *change_stored_price(const json_t *sku, const json_t *list_price);
 
 /* Whether a catalogue row writes the SKU's own price. */
 bool change_writes_price(const struct souk_import_row *record);
+bool change_writes_state(const struct souk_import_row *record);
 /* A new ListPrice of the API, in one spelling for each price, so that json_equal compares them. */
 json_t *change_price(const struct souk_import_list_price *price);
 /* A copy of a change's values, which may be NULL, with the catalogue's sale among these prices under "sale". */

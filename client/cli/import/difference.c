@@ -23,7 +23,7 @@ enum {
 struct difference_item {
     struct souk_import_row record;
     char texts[3][SOUK_ID_BYTES_MAX + 1];
-    const char *mask[2];
+    const char *mask[3];
     char sale[DIFFERENCE_SALE_BYTES];
 };
 
@@ -95,10 +95,14 @@ static void difference_keep(struct difference_item *item, struct souk_import_row
         difference_keep_text(&record.record.list_price.competitor, item->texts[2]);
     } else {
         const char *sale = import_sale_entry(&record);
+        const bool state = change_writes_state(&record);
         difference_keep_text(&record.record.sku.sku_id, item->texts[0]);
         record.update_mask_count = change_writes_price(&record);
         record.update_mask = item->mask;
         item->mask[0] = "price";
+        if (state) {
+            item->mask[record.update_mask_count++] = "state";
+        }
         if (sale != NULL) {
             ASSERT(strlen(sale) < sizeof item->sale); /* an amount and two times */
             item->mask[record.update_mask_count++] =
@@ -214,12 +218,13 @@ static bool difference_compare_levels(struct difference *difference,
     return true;
 }
 
-/* Keeps only the prices of a SKU, under its id. */
+/* Keeps only the prices and the state of a SKU, under its id. */
 static json_t *difference_take_sku(void *skus, json_t *sku)
 {
     json_t *prices = json_object();
     field_copy(prices, sku, "price");
     field_copy(prices, sku, "list_prices");
+    field_copy(prices, sku, "state");
     json_object_set_new(skus, field_text(sku, "sku_id"), prices);
     return json_null();
 }
@@ -363,6 +368,9 @@ static json_t *difference_values(const json_t *change, const char *key)
         output_text(values, "sale_end", field_text(sale, "end_time"));
     }
     json_object_del(values, "sale");
+    if (json_object_get(values, "state") != NULL) {
+        json_object_set_new(values, "state", field_word(values, "state", "SKU_STATE_"));
+    }
     return values != NULL ? values : json_null();
 }
 

@@ -193,11 +193,12 @@ static enum command_exit orders_run(struct order_import *import,
 
 enum command_exit import_orders(struct cli *cli)
 {
-    struct order_sender_options options = {.outage_ms = ORDERS_OUTAGE_MS,
-                                           .compare_only = cli_switch(cli, "compare"),
-                                           .overwrite = cli_switch(cli, "overwrite"),
-                                           .stock_included =
-                                               cli_switch(cli, "stock-included")};
+    struct order_sender_options options = {
+        .outage_ms = ORDERS_OUTAGE_MS,
+        .compare_only = cli_switch(cli, "compare"),
+        .compare_stock = cli_switch(cli, "compare-stock"),
+        .overwrite = cli_switch(cli, "overwrite"),
+        .stock_included = cli_switch(cli, "stock-included")};
     if (!cli_option_duration(cli, "outage", &options.outage_ms)) {
         return COMMAND_USAGE;
     }
@@ -206,8 +207,9 @@ enum command_exit import_orders(struct cli *cli)
         return cli_usage(cli, "--compare changes and writes nothing; leave out "
                               "--overwrite, --dry-run and --rejects");
     }
-    if (!options.compare_only && cli_switch(cli, "partial")) {
-        return cli_usage(cli, "--partial needs --compare");
+    if (!options.compare_only && (options.compare_stock || cli_switch(cli, "partial"))) {
+        return cli_usage(cli, "--%s needs --compare",
+                         options.compare_stock ? "compare-stock" : "partial");
     }
     if (cli->line.argument_count > 1 && cli_option(cli, "rejects") != NULL) {
         return cli_usage(cli, "--rejects needs a single file; each of several gets its "

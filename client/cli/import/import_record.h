@@ -42,6 +42,11 @@ enum import_negative {
     IMPORT_NEGATIVE_ZERO,
 };
 
+struct import_committed {
+    uint64_t key;
+    int64_t units;
+};
+
 /* What a conversion depends on besides the row. */
 struct import_rules {
     enum import_kind kind;
@@ -64,7 +69,10 @@ struct import_rules {
     bool has_conditions; /* set when a stock row has had a status or an expiry */
     bool summed;         /* repeated rows are added */
     int64_t below_zero;  /* the negative on_hand that the last row gave as 0; else 0 */
-    bool lots_wanted;    /* set when a stock row has named a lot */
+    bool net_of_orders;  /* on_hand lacks the committed units */
+    struct hash_table
+        committed;    /* then a struct import_committed for each level with some */
+    bool lots_wanted; /* set when a stock row has named a lot */
     struct hash_table lot_skus; /* the import_key of each SKU with a lot_tracking */
     bool deliveries_wanted; /* set when a row has said that a delivery is not expected */
 };

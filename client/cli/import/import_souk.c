@@ -22,9 +22,10 @@ enum {
 };
 
 /* Options that change what any row means, and those that concern only tolerated rows. */
-static const char import_options_of_all[] = TRANSFORM_OPTIONS
-    "|"
-    "map|set|ignore|skip|decimal|time-zone|encoding|sheet|vendor|grant-consent";
+static const char import_options_of_all[] =
+    TRANSFORM_OPTIONS "|"
+                      "map|set|ignore|skip|decimal|time-zone|encoding|sheet|vendor|grant-"
+                      "consent|net-of-orders";
 static const char import_options_of_tolerated[] = "replace|date-order|negative|repeated";
 
 /* --- Passes ----------------------------------------------------------------------------- */
@@ -369,7 +370,9 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
         import.rules.summed = import.merge.repeated == IMPORT_REPEATED_SUM;
         import.rules.lots_wanted =
             import.rules.kind == IMPORT_STOCK && cli_option(job->cli, "undo") != NULL;
-        result = import_run(&import, kind);
+        import.rules.net_of_orders = cli_switch(job->cli, "net-of-orders");
+        result = import.rules.net_of_orders ? import_find_committed(&import) : COMMAND_OK;
+        result = result == COMMAND_OK ? import_run(&import, kind) : result;
     }
     import_lots_close(&import.plans);
     preview_close(&import.preview);
@@ -379,6 +382,7 @@ enum command_exit import_souk(struct import_job *job, const char *kind)
     hash_table_close(&import.consents.stored);
     souk_reply_free(import.consents.page);
     hash_table_close(&import.rules.lot_skus);
+    hash_table_close(&import.rules.committed);
     repeats_close(&import.identity.repeats);
     hash_table_close(&import.stored.keys);
     hash_table_close(&import.stored.ids);

@@ -182,3 +182,31 @@ bool import_find_events(struct import *import)
     return rows == 0 ||
            import_stored_list(&import->stored, cli->client, rows, &cli->error);
 }
+
+enum command_exit import_find_committed(struct import *import)
+{
+    struct cli *cli = import->job->cli;
+    if (import->rules.summed) {
+        return cli_usage(
+            cli,
+            "--net-of-orders needs one row for each level; leave out --repeated sum");
+    }
+    struct cli_pager pager = {.cli = cli,
+                              .method = "StockService/ListStockLevels",
+                              .request = json_pack("{s:i}", "page_size", CLI_PAGE_ROWS)};
+    while (cli_pager_next(&pager)) {
+        const json_t *levels = json_object_get(pager.response, "levels");
+        for (size_t i = 0; i < json_array_size(levels); i++) {
+            const json_t *level = json_array_get(levels, i);
+            if (field_number(level, "committed") > 0) {
+                struct import_committed *entry =
+                    hash_table_add(&import->rules.committed, sizeof *entry,
+                                   import_key(import_key(0, field_text(level, "sku_id")),
+                                              field_text(level, "location_id")));
+                entry->units = field_number(level, "committed");
+            }
+        }
+    }
+    cli_pager_close(&pager);
+    return pager.result == COMMAND_FAILED ? cli_failed(cli) : pager.result;
+}

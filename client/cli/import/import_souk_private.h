@@ -79,6 +79,7 @@ enum command_exit import_find_skus(struct import *import);
 /* Fills import->stored, if any row depends on stored events. On failure, cli->error says why. */
 bool import_find_events(struct import *import);
 enum command_exit import_find_lot_skus(struct import *import);
+enum command_exit import_find_committed(struct import *import);
 enum command_exit import_find_deliveries(struct import *import);
 /* Reports cli->error, except in a dry run, which continues without a server. */
 enum command_exit import_unanswered(struct import *import);

@@ -13,6 +13,7 @@
 #include "client/cli/import/import_lots.h"
 #include "client/cli/import/import_value.h"
 #include "client/cli/reader/mapping.h"
+#include "client/cli/reader/vendor.h"
 #include "shard/base/feature_level.h"
 
 enum {
@@ -211,6 +212,26 @@ bool import_stock_lot(struct import_rules *rules, struct row *row,
     return valid;
 }
 
+static void import_add_committed(const struct import_rules *rules, struct row *row,
+                                 struct souk_import_stock *stock)
+{
+    const struct vendor *vendor = row->mapping->vendor;
+    const struct import_committed *committed =
+        rules->net_of_orders ? hash_table_find(&rules->committed, sizeof *committed,
+                                               import_key(import_key(0, stock->sku_id),
+                                                          stock->location_id))
+                             : NULL;
+    if (committed != NULL && committed->units <= INT64_MAX - stock->on_hand) {
+        const int64_t units = stock->on_hand + committed->units + rules->below_zero;
+        stock->on_hand = units > 0 ? units : 0;
+    }
+    if (!rules->net_of_orders && vendor != NULL &&
+        vendor->adjust == vendor_woocommerce_level) {
+        row_warn(row, "WooCommerce's stock is net of its open orders; if Souk has those "
+                      "too, import them first and pass --net-of-orders");
+    }
+}
+
 bool import_stock_row(struct import_rules *rules, struct row *row,
                       struct souk_import_row *out)
 {
@@ -230,6 +251,7 @@ bool import_stock_row(struct import_rules *rules, struct row *row,
         import_bucket(rules, row, "backorder_limit", &stock->set_backorder_limit,
                       &stock->backorder_limit);
     if (valid) {
+        import_add_committed(rules, row, stock);
         import_stock_status(rules, row, stock);
     }
     return valid;

@@ -75,6 +75,15 @@ static void compare_result(void *context, const struct order_result *result)
     for (size_t i = 0; i < json_array_size(differences); i++) {
         compare_list(comparison, kind, row.texts, json_array_get(differences, i));
     }
+    const int64_t waiting = field_number(result->response, "backordered");
+    if (waiting > 0 && cli_switch(comparison->files->cli, "compare-stock")) {
+        json_t *details = json_pack("{s:s,s:o,s:s}", "field", "backordered", "stored",
+                                    json_sprintf("%" PRId64, waiting), "message",
+                                    "open units are not in stock");
+        kind = COMPARE_DIFFERENT;
+        compare_list(comparison, kind, row.texts, details);
+        json_decref(details);
+    }
     comparison->orders[kind]++;
 }
 

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "client/cli/import/order_files.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "client/cli/core/progress.h"
+#include "client/cli/import/order_doubts.h"
+#include "client/cli/import/order_json.h"
 #include "shard/base/memory.h"
 
 enum {
@@ -29,9 +32,13 @@ struct order_survey {
     struct arena arena;
     struct buffer cells;
     struct problem spool_problem;
+    struct order_carry carry;
+    struct order_doubts doubts;
+    struct hash_table
+        addresses; /* of buyers: the hash in lower case, and as first written */
     /* What any row has. */
-    bool has_lines, has_whole, states_shipped, shipped, dated, timed, versioned,
-        old_export;
+    bool has_lines, has_sales, has_whole, states_shipped, shipped, dated, timed,
+        versioned, old_export;
     char ambiguous[ROW_MESSAGE_BYTES +
                    32]; /* the first such row's fault, as is the next */
     char unidentified[ROW_MESSAGE_BYTES + 32];
@@ -60,12 +67,33 @@ static void survey_note(struct order_survey *survey, const struct row *row,
     }
     survey->has_whole |= facts->whole;
     survey->has_lines |= facts->identified && !facts->whole;
+    survey->has_sales |= facts->identified && !facts->whole && !facts->returns;
     survey->states_shipped |= facts->states_shipped;
     survey->shipped |= facts->shipped && !row->bad;
     survey->dated |= facts->dated;
     survey->timed |= facts->order_ms != 0;
     survey->versioned |= facts->version != 0 || facts->exported;
     survey->old_export |= facts->exported && !row->bad && facts->line_count == 0;
+}
+
+static void survey_buyer(struct order_survey *survey, struct row *row, const char *id)
+{
+    if (strchr(id, '@') == NULL) {
+        return;
+    }
+    char *lower = arena_string(&survey->arena, id);
+    for (char *at = lower; *at != '\0'; at++) {
+        *at = (char)tolower((unsigned char)*at);
+    }
+    uint64_t *seen =
+        hash_table_add(&survey->addresses, 2 * sizeof *seen, files_source_key(lower));
+    seen[1] = seen[1] != 0 ? seen[1] : files_source_key(id);
+    if (seen[1] != files_source_key(id)) {
+        warnings_add_value(row->warnings, row->line,
+                           "ids that differ only in case are different customers; to "
+                           "join them, pass --replace customer_id:OLD=NEW",
+                           id);
+    }
 }
 
 static bool survey_row(void *context, struct row *row)
@@ -84,6 +112,8 @@ static bool survey_row(void *context, struct row *row)
         return true;
     }
     survey_note(survey, row, &read.facts);
+    survey_buyer(survey, row, read.texts[ORDER_CUSTOMER]);
+    order_doubts_check(&survey->doubts, row, &read.facts);
     if (read.facts.identified) {
         hash_table_add(&files->sources, sizeof(uint64_t),
                        files_source_key(read.texts[ORDER_SOURCE]));
@@ -115,7 +145,7 @@ static struct order_refusal survey_refusal(const struct order_survey *survey)
         return (struct order_refusal){survey->unidentified,
                                       ". The row may belong to any order"};
     }
-    if (survey->has_lines && !survey->states_shipped &&
+    if (survey->has_sales && !survey->states_shipped &&
         cli_option(cli, "shipped") == NULL) {
         return (struct order_refusal){
             "no column says which units have shipped",
@@ -131,6 +161,33 @@ static struct order_refusal survey_refusal(const struct order_survey *survey)
     return (struct order_refusal){0};
 }
 
+/* Prints one command with all that the file lacks, so that it is not refused a second time. */
+static enum command_exit survey_refuse_doubts(const struct order_survey *survey)
+{
+    struct cli *cli = survey->files->cli;
+    struct buffer command = {0};
+    order_command_text(&cli->line, &command);
+    buffer_append_slice(&command, buffer_slice(&survey->doubts.options));
+    const bool restated = memmem(survey->doubts.options.data, survey->doubts.options.size,
+                                 " status=", strlen(" status=")) != NULL;
+    if (!survey->states_shipped && cli_option(cli, "shipped") == NULL) {
+        order_json_raw(&command, " --shipped none");
+    }
+    if ((survey->shipped || restated) && !survey->dated &&
+        !cli_switch(cli, "stock-included")) {
+        order_json_raw(&command, " --stock-included");
+    }
+    const enum command_exit result =
+        cli_problem(cli,
+                    "%s: %.*sNothing was sent. Pass --ignore COLUMN for one that does "
+                    "not, and check this command:",
+                    cli_argument(cli, survey->file), (int)survey->doubts.causes.size,
+                    (const char *)survey->doubts.causes.data);
+    (void)fprintf(stderr, "  %.*s\n", (int)command.size, (const char *)command.data);
+    buffer_close(&command);
+    return result;
+}
+
 static enum command_exit survey_file(struct order_survey *survey)
 {
     struct order_files *files = survey->files;
@@ -142,9 +199,11 @@ static enum command_exit survey_file(struct order_survey *survey)
                                      .warnings = &files->warnings};
     struct problem problem;
     arena_init(&survey->arena, NULL, 0, 0);
+    survey->defaults.carry = &survey->carry;
     const enum status status = file_reader_read(reader, path, &pass, NULL, &problem);
     arena_close(&survey->arena);
     buffer_close(&survey->cells);
+    hash_table_close(&survey->addresses);
     if (status != STATUS_OK) {
         return cli_problem(files->cli, "%s: %s", path,
                            status == STATUS_CANCELLED ? survey->spool_problem.message
@@ -187,7 +246,12 @@ static enum command_exit files_pass(struct order_files *files,
                                       .defaults = defaults,
                                       .file = i,
                                       .dry_run = cli_switch(cli, "dry-run")};
-        const enum command_exit result = survey_file(&survey);
+        enum command_exit result = survey_file(&survey);
+        if (result == COMMAND_OK && survey.doubts.causes.size > 0) {
+            warnings_print(&files->warnings, false);
+            result = survey_refuse_doubts(&survey);
+        }
+        order_doubts_close(&survey.doubts);
         if (result != COMMAND_OK) {
             return result;
         }
@@ -287,25 +351,37 @@ static bool dispatch_rows(struct order_dispatch *dispatch, size_t first, size_t 
     return options->client == NULL || order_sender_add(dispatch->sender, &order, tag);
 }
 
-/* Whole orders with one number are its versions. Each is recorded, but only the newest is compared. */
+static bool dispatch_is_newest(const struct order_row *rows, size_t first, size_t end,
+                               size_t at)
+{
+    for (size_t i = first; i < end; i++) {
+        const int64_t other = rows[i].facts.version, own = rows[at].facts.version;
+        if ((other > own || (other == own && i > at)) &&
+            strcmp(rows[i].texts[ORDER_REPORTER], rows[at].texts[ORDER_REPORTER]) == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whole orders with one number are its versions. Each is recorded, but only a reporter's newest is compared. */
 static bool dispatch_order(struct order_dispatch *dispatch,
                            const struct order_spool *spool, uint64_t last_place)
 {
     const size_t end = ORDER_ROWS_MAX + 1;
     struct order_row *rows = dispatch->rows;
-    size_t first = end, newest = end - 1;
+    size_t first = end;
     bool whole = true, sent = true;
     for (uint64_t place = last_place; place != 0 && first > 0;) {
         dispatch->places[--first] = place;
         place = order_spool_read(spool, place, &rows[first]);
         whole = whole && rows[first].facts.whole;
-        newest = rows[first].facts.version > rows[newest].facts.version ? first : newest;
     }
     if (!whole || first == 0) {
         return dispatch_rows(dispatch, first, end - first, last_place);
     }
     for (size_t i = first; sent && i < end; i++) {
-        if (!dispatch->options->compare_only || i == newest ||
+        if (!dispatch->options->compare_only || dispatch_is_newest(rows, first, end, i) ||
             rows[i].texts[ORDER_FAULT][0] != '\0') {
             sent = dispatch_rows(dispatch, i, 1,
                                  dispatch->places[i] | FILES_TAG_ALONE |

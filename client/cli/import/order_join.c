@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "client/cli/import/order_amounts.h"
 #include "client/cli/import/order_json.h"
 
 static enum status join_refuse(const struct order_row *row, const char *why,
@@ -140,7 +141,10 @@ static const char *join_head(struct order_row *head, const struct order_row *row
     if (!join_number(&all->version, own->version)) {
         return "version";
     }
-    return join_number(&all->line_count, own->line_count) ? NULL : "line_count";
+    all->cancelled = all->cancelled && own->cancelled;
+    return join_number(&all->line_count, own->line_count)
+               ? order_amounts_join(&all->amounts, &own->amounts)
+               : "line_count";
 }
 
 static void join_write_head(const struct order_row *head, struct buffer *json)
@@ -170,6 +174,23 @@ static void join_write_head(const struct order_row *head, struct buffer *json)
     }
 }
 
+static void join_write_facts(const struct order_row *rows, size_t count,
+                             enum order_text text, const char *key, struct buffer *json)
+{
+    bool any = false;
+    for (size_t i = 0; i < count; i++) {
+        if (rows[i].texts[text][0] == '\0') {
+            continue;
+        }
+        if (!any) {
+            order_json_member(json, key, "[");
+        }
+        order_json_member(json, NULL, rows[i].texts[text]);
+        any = true;
+    }
+    order_json_raw(json, any ? "]" : "");
+}
+
 static struct joined_order join_write(const struct order_row *head,
                                       const struct order_row *rows, size_t count,
                                       struct arena *arena)
@@ -179,13 +200,23 @@ static struct joined_order join_write(const struct order_row *head,
     join_write_head(head, &json);
     order_json_member(&json, "lines", "[");
     for (size_t i = 0; i < count; i++) {
-        order_json_member(&json, NULL, rows[i].texts[ORDER_LINES]);
+        if (rows[i].texts[ORDER_LINES][0] != '\0') {
+            order_json_member(&json, NULL, rows[i].texts[ORDER_LINES]);
+        }
         if (rows[i].texts[ORDER_OPEN_SKUS][0] != '\0') {
             order_json_raw(&open, rows[i].texts[ORDER_OPEN_SKUS]);
             order_json_raw(&open, "\n");
         }
     }
-    order_json_raw(&json, "]}");
+    order_amounts_write(&head->facts.amounts, head->facts.cancelled, &json);
+    join_write_facts(rows, count, ORDER_SHIPMENTS, "shipments", &json);
+    join_write_facts(rows, count, ORDER_RETURNS, "returns", &json);
+    const char *state = "";
+    for (size_t i = 0; i < count && state[0] == '\0'; i++) {
+        state = rows[i].texts[ORDER_REPORT_STATE];
+    }
+    order_json_text(&json, "report_state", state);
+    order_json_raw(&json, "}");
     return (struct joined_order){.json = order_json_finish(&json, arena),
                                  .open_skus = order_json_finish(&open, arena),
                                  .identity = order_identity(head->texts[ORDER_SOURCE],
@@ -229,7 +260,7 @@ enum status order_join(struct order_row *rows, size_t count, struct arena *arena
     }
     /* Whatever version the shop states later is at least this one. */
     if (head.facts.version == 0 && head.texts[ORDER_NUMBER][0] != '\0' &&
-        !head.facts.whole) {
+        !head.facts.whole && !head.facts.exported) {
         head.facts.version = 1;
     }
     *out = join_write(&head, rows, count, arena);

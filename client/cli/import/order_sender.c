@@ -24,6 +24,7 @@ struct order_call {
     char *order;
     int64_t version;
     bool checks;      /* it now compares an order that was ignored */
+    bool duplicate;   /* so its lines differ only by what others have done since */
     json_t *response; /* the library's thread sets this and the next */
     struct souk_error error;
 };
@@ -92,6 +93,7 @@ static void sender_start(struct order_call *call)
                       options->overwrite || call->checks ? "true" : "false");
     order_json_member(&json, "stock_included",
                       options->stock_included ? "true" : "false");
+    order_json_member(&json, "compare_stock", options->compare_stock ? "true" : "false");
     buffer_append(&json, "}", sizeof "}");
     const struct souk_json_request request = {.method = "OrderService/RecordOrder",
                                               .json = (const char *)json.data,
@@ -125,8 +127,10 @@ static enum order_outcome sender_outcome(const struct order_call *call)
 /* The check asks what overwriting would do, and that updates only an order of the same version. */
 static void sender_judge_check(struct order_call *call, struct order_result *result)
 {
-    const json_t *first =
-        json_array_get(json_object_get(call->response, "differences"), 0);
+    const json_t *differences = json_object_get(call->response, "differences");
+    const json_t *first = json_array_get(
+        differences, call->duplicate ? json_array_size(differences) - 1 : 0);
+    first = call->duplicate && !field_is(first, "field", "buyer") ? NULL : first;
     result->outcome = result->outcome == ORDER_UPDATED && first != NULL ? ORDER_REJECTED
                                                                         : ORDER_IGNORED;
     result->reason = "VERSION_CONFLICT";
@@ -151,6 +155,7 @@ static bool sender_settle(struct order_call *call)
     }
     if (result.outcome == ORDER_IGNORED && options->reject_conflicts && !call->checks) {
         call->checks = true;
+        call->duplicate = field_flag(call->response, "duplicate");
         return false;
     }
     if (call->checks && result.outcome != ORDER_REJECTED) {

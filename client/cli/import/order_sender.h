@@ -25,7 +25,8 @@ struct order_result {
 struct order_sender_options {
     struct souk_client *client;
     int64_t outage_ms;
-    bool compare_only; /* these three are as in RecordOrderRequest */
+    bool compare_only;
+    bool compare_stock; /* these three are as in RecordOrderRequest */
     bool overwrite;
     bool stock_included;
     /* An order waits for earlier ones with open units of the same SKU, so that those get the stock. */

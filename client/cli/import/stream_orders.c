@@ -25,7 +25,7 @@ static bool order_stream_convert(struct import_rules *rules, struct row *row,
     struct order_row read;
     struct problem problem;
     (void)rules;
-    if (row_value(row, "lines") == NULL) {
+    if (row_value(row, "lines") == NULL && !order_row_is_whole(row)) {
         return row_bad(row, "lines", "is missing; a record must be a whole order");
     }
     order_row_read(&(struct order_defaults){0}, row, &read);

@@ -94,30 +94,60 @@ static bool undo_may_repair(const struct undo_write *later,
     return undo_has_reason(later->movement, "STOCK_REASON_COUNT");
 }
 
+/* A new value of on_hand would erase its deficit and hide the sales that are reported later, so it is adjusted.
+ * With `resumes`, an interrupted run has set the other buckets. */
 static struct undo_plan undo_reverse(const struct undo_write *import, const json_t *level,
-                                     const char *reference)
+                                     const char *reference, bool resumes)
 {
-    struct undo_plan plan = {.request = json_pack("{s:s,s:s}", "reason",
-                                                  "STOCK_REASON_CORRECTION", "reference",
-                                                  reference)};
-    field_copy(plan.request, level, "sku_id");
-    field_copy(plan.request, level, "location_id");
-    field_copy(plan.request, level, "etag");
-    for (size_t i = 0; i < UNDO_BUCKETS; i++) {
+    const int64_t on_hand = field_number(level, "on_hand"),
+                  added = undo_delta(import, "on_hand");
+    const int64_t taken = added < on_hand ? added : on_hand;
+    struct undo_plan plan = {.request = json_array(), .oversold = added > on_hand};
+    json_t *adjustment = json_pack("{s:s,s:s}", "reason", "STOCK_REASON_CORRECTION",
+                                   "reference", reference);
+    field_copy(adjustment, level, "sku_id");
+    field_copy(adjustment, level, "location_id");
+    json_t *set = json_copy(adjustment);
+    for (size_t i = 1; !resumes && i < UNDO_BUCKETS; i++) {
         int64_t units = field_number(level, undo_buckets[i]);
-        int64_t delta = undo_delta(import, undo_buckets[i]);
-        if ((i > 0 && delta == 0) ||
-            (i >= UNDO_UNIT_BUCKETS &&
-             units != field_number(import->after, undo_buckets[i]))) {
-            continue;
+        const int64_t delta = undo_delta(import, undo_buckets[i]);
+        if (delta != 0 &&
+            (i < UNDO_UNIT_BUCKETS ||
+             units == field_number(import->after, undo_buckets[i])) &&
+            (units > 0 || delta < 0)) {
+            units = __builtin_sub_overflow(units, delta, &units) ? INT64_MAX : units;
+            output_number(set, undo_buckets[i], units > 0 ? units : 0);
         }
-        if (__builtin_sub_overflow(units, delta, &units)) {
-            units = INT64_MAX;
-        }
-        plan.oversold |= i == 0 && units < 0;
-        output_number(plan.request, undo_buckets[i], units > 0 ? units : 0);
     }
+    /* Some write must mark the level as undone. */
+    if (taken == 0 || !json_equal(set, adjustment)) {
+        json_object_set_new(set, "keep_on_hand", json_true());
+        if (json_object_size(set) == json_object_size(adjustment) + 1) {
+            output_number(set, "safety_stock", field_number(level, "safety_stock"));
+        }
+        json_array_append(plan.request, set);
+    }
+    if (taken != 0) {
+        output_number(adjustment, "quantity", -taken);
+        json_array_append_new(plan.request, json_pack("{s:O}", "adjustment", adjustment));
+    }
+    field_copy(set, level, "etag");
+    json_decref(adjustment);
+    json_decref(set);
     return plan;
+}
+
+/* Whether this write of an undo has set other buckets, and had yet to adjust on_hand. */
+static bool undo_is_first_half(const struct undo_write *write,
+                               const struct undo_write *import)
+{
+    const int64_t added = undo_delta(import, "on_hand");
+    bool sets = false;
+    for (size_t i = 1; i < UNDO_BUCKETS; i++) {
+        sets = sets || undo_delta(write, undo_buckets[i]) != 0;
+    }
+    return sets && undo_delta(write, "on_hand") == 0 &&
+           (added < 0 || (added > 0 && field_number(write->after, "on_hand") > 0));
 }
 
 struct undo_plan undo_plan_level(const json_t *change, const json_t *level,
@@ -126,18 +156,22 @@ struct undo_plan undo_plan_level(const json_t *change, const json_t *level,
     const json_t *after = json_object_get(change, "after");
     struct undo_write import = {.movement = NULL};
     int later_imports = 0; /* that are not undone themselves */
-    bool repaired = false;
+    bool repaired = false, resumes = false;
+    const char *last_undo = "";
     for (size_t left = json_array_size(movements); left > 0;) {
         const struct undo_write write = undo_next_write(movements, &left);
         bool imported = undo_has_reason(write.movement, "STOCK_REASON_IMPORT");
         if (field_is(write.movement, "reference", reference)) {
-            return (struct undo_plan){.request = NULL};
-        }
-        if (import.movement == NULL) {
+            if (!undo_is_first_half(&write, &import)) {
+                return (struct undo_plan){.request = NULL};
+            }
+            resumes = true;
+        } else if (import.movement == NULL) {
             import = imported && undo_level_has(write.after, after) ? write : import;
         } else if (strncmp(field_text(write.movement, "reference"), UNDO_REFERENCE,
                            strlen(UNDO_REFERENCE)) == 0) {
-            later_imports--;
+            later_imports -= !field_is(write.movement, "reference", last_undo);
+            last_undo = field_text(write.movement, "reference");
         } else if (imported) {
             later_imports += !undo_level_has(write.after, write.before);
             import.lots |= write.lots;
@@ -161,7 +195,7 @@ struct undo_plan undo_plan_level(const json_t *change, const json_t *level,
                                       "the import changed its lots, which the ledger "
                                       "lists; import their right quantities"};
     }
-    return undo_reverse(&import, level, reference);
+    return undo_reverse(&import, level, reference, resumes);
 }
 
 /* Returns the lot or movement of that name, with that reference unless it is NULL. */
@@ -273,6 +307,11 @@ struct undo_plan undo_plan_price(const json_t *change, const json_t *sku, bool l
         stored = change_with_sale(own, json_object_get(sku, "list_prices"));
         json_decref(own);
     }
+    const bool stated = json_object_get(before, "state") != NULL;
+    if (stated) {
+        stored = stored != NULL ? stored : json_object();
+        field_copy(stored, sku, "state");
+    }
     bool undone = undo_same_price(stored, before);
     bool imported = undo_same_price(stored, after);
     json_decref(stored);
@@ -290,10 +329,12 @@ struct undo_plan undo_plan_price(const json_t *change, const json_t *sku, bool l
     } else {
         field_copy(written, before, "price");
         json_object_set(written, "list_prices", sale);
+        field_copy(written, before, "state");
     }
     return (struct undo_plan){.request =
-                                  json_pack("{s:o,s:s}", "sku", written, "update_mask",
+                                  json_pack("{s:o,s:s+}", "sku", written, "update_mask",
                                             listed         ? "listPrices.entries"
                                             : sale != NULL ? "price,listPrices.sale"
-                                                           : "price")};
+                                                           : "price",
+                                            stated ? ",state" : "")};
 }

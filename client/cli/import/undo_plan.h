@@ -19,7 +19,7 @@ struct undo_plan {
 
 /* Whether undo_plan_level needs this movement. Sales, receipts and the like are simply kept. */
 bool undo_plan_needs(const json_t *movement);
-/* Returns a SetStockRequest. `movements` are those of the level since the change was planned, newest first. */
+/* Returns an array of a SetStockRequest, an AdjustStockRequest or both. `movements` are those of the level since the change was planned, newest first. */
 struct undo_plan undo_plan_level(const json_t *change, const json_t *level,
                                  const json_t *movements, const char *reference);
 /* For a change with `lots`: returns an array of AdjustStockRequest. `stored` are the level's lots. */

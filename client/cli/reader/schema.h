@@ -12,7 +12,7 @@
 #include "shard/base/slice.h"
 
 enum {
-    SCHEMA_FIELDS_MAX = 45,
+    SCHEMA_FIELDS_MAX = 63,
     SCHEMA_WORDS_BYTES = 256,
 };
 

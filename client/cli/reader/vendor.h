@@ -61,6 +61,7 @@ void vendor_parents_close(struct vendor_parents *parents);
 void vendor_shopify_variant(struct vendor_parents *parents, struct row *row);
 void vendor_shopify_product(struct vendor_parents *parents, struct row *row);
 void vendor_shopify_level(struct vendor_parents *parents, struct row *row);
+void vendor_shopify_order(struct vendor_parents *parents, struct row *row);
 void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row);
 void vendor_shopify_customer(struct vendor_parents *parents, struct row *row);
 void vendor_woocommerce_sku(struct vendor_parents *parents, struct row *row);

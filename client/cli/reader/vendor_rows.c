@@ -58,7 +58,7 @@ void vendor_add(struct row *row, bool option, const char *name, const char *text
         return;
     }
     pairs[(*count)++] =
-        (struct row_pair){name, text, row->mapping->vendor->list_separator};
+        (struct row_pair){name, text, row->mapping->vendor->list_separator, false};
 }
 
 void vendor_parents_init(struct vendor_parents *parents)
@@ -350,17 +350,51 @@ static void vendor_shopify_address(struct row *row)
     row_warn(row, "the customer's id is the e-mail address in lower case");
 }
 
-void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row)
+/* An order's own fields are in its first row. Returns whether it is cancelled. */
+static bool vendor_shopify_order_head(struct vendor_parents *parents, struct row *row)
 {
     const char *order = vendor_cell(row, "Name");
-    const char *sku_id;
     if (vendor_cell(row, "Currency")[0] != '\0' ||
         vendor_cell(row, "Financial Status")[0] != '\0') {
         vendor_keep(parents, row, order, NULL, NULL);
     }
     (void)vendor_inherit(parents, row, order);
     vendor_shopify_address(row);
-    sku_id = row_value(row, "sku_id");
+    return vendor_cell(row, "Cancelled at")[0] != '\0' ||
+           schema_listed("voided|expired", vendor_cell(row, "Financial Status"));
+}
+
+/* The export says neither how much of a line has shipped, nor whether refunded units came back. */
+void vendor_shopify_order(struct vendor_parents *parents, struct row *row)
+{
+    const bool cancelled = vendor_shopify_order_head(parents, row);
+    const char *sku_id = row_value(row, "sku_id"), *status = row_value(row, "status");
+    const char *paid = vendor_cell(row, "Financial Status");
+    status = status != NULL ? status : "pending";
+    row_set(row, "sku_id", sku_id != NULL ? sku_id + (sku_id[0] == '\'') : "");
+    if (!schema_listed("fulfilled", status) &&
+        (cancelled || schema_listed("refunded", paid) ||
+         schema_listed("restocked", status))) {
+        row_set(row, "status", "cancelled");
+    } else if (schema_listed("pending|partial|not_eligible", status)) {
+        row_set(row, "status", "open");
+    }
+    if (schema_listed("partial", status)) {
+        row_warn(row, "a partly fulfilled line counts as open; give its units with --map "
+                      "shipped=COLUMN");
+    }
+    /* A cancelled order that was never paid has cost its buyer nothing. */
+    if (schema_listed("refunded", paid)
+            ? row_value(row, "order_refund") == NULL
+            : cancelled && schema_listed("voided|expired|pending|authorized", paid)) {
+        row_set(row, "order_refund", row_value(row, "order_paid"));
+    }
+}
+
+void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row)
+{
+    const bool cancelled = vendor_shopify_order_head(parents, row);
+    const char *order = vendor_cell(row, "Name"), *sku_id = row_value(row, "sku_id");
     if (sku_id == NULL && strcmp(vendor_cell(row, "Lineitem name"), "Tip") == 0) {
         row->skip = "order lines without a SKU";
     } else if (sku_id == NULL) {
@@ -368,8 +402,7 @@ void vendor_shopify_order_line(struct vendor_parents *parents, struct row *row)
     } else {
         row_set(row, "sku_id", sku_id + (sku_id[0] == '\''));
     }
-    if (vendor_cell(row, "Cancelled at")[0] != '\0' ||
-        schema_listed("voided|expired", vendor_cell(row, "Financial Status"))) {
+    if (cancelled) {
         row->skip = ROW_SKIP_CANCELLED;
     }
     if (row_value(row, "customer_id") == NULL && row_value(row, "visitor_id") == NULL) {

@@ -116,6 +116,17 @@ static const struct vendor vendors[] = {
      .adjust = vendor_magento_level},
 
     /* Its quantity is what the hold asked for, and its total and refund are sums over a SKU's lines. */
+    {.name = "Shopify orders", .kind = "orders",
+     .signature = {"Name", "Lineitem quantity", "Lineitem sku"},
+     .rules = {MAP("order_number", "Name"), MAP("customer_id", "Email"), MAP("order_time", "Created at|Paid at"),
+               MAP("sku_id", "Lineitem sku"), MAP("line_name", "Lineitem name"), MAP("quantity", "Lineitem quantity"),
+               MAP("unit_price", "Lineitem price"), MAP("line_discount", "Lineitem discount"), MAP("currency", "Currency"),
+               MAP("status", "Lineitem fulfillment status|Fulfillment Status"), MAP("ship_time", "Fulfilled at|Created at"),
+               MAP("order_subtotal_paid", "Subtotal"), MAP("order_postage", "Shipping"), MAP("order_paid", "Total"),
+               MAP("order_refund", "Refunded Amount")},
+     .consulted = "Cancelled at|Financial Status|Source|Location|Taxes|Discount Amount|Discount Code|Payment Reference",
+     .inherited = "Email|Currency|Created at|Cancelled at|Financial Status|Fulfillment Status|Fulfilled at",
+     .adjust = vendor_shopify_order},
     {.name = "Souk order export", .kind = "orders", .native = true,
      .signature = {"hold_id", "line", "granted"},
      .rules = {MAP("quantity", "granted"), MAP("status", "state"), MAP("total", "line_total"),

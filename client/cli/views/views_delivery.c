@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The views of expected deliveries. */
+#include "client/cli/core/field.h"
 #include "client/cli/views/views.h"
 
 /* A call for a whole reference returns no delivery. */
@@ -7,6 +8,18 @@ static void format_delivery(const struct view_cell *cell)
 {
     if (cell->value != NULL) {
         view_inline(cell);
+    }
+}
+
+static void format_written_off(const struct view_cell *cell)
+{
+    view_value(cell);
+    if (field_number(cell->message, "written_off") > 0) {
+        (void)fprintf(
+            stderr,
+            "souk: warning: %lld units were in transfer, and are written off; if they "
+            "are back at their origin, book them there with souk stock adjust\n",
+            (long long)field_number(cell->message, "written_off"));
     }
 }
 
@@ -40,6 +53,7 @@ const struct view delivery_end_view = {
     VIEW_FIELDS(
         {"deliveries", view_always},
         {"units", view_always},
+        {"written_off", format_written_off},
         {"delivery", format_delivery, .view = &delivery_view},
         {"level", view_omit},
         {"stamps", view_omit}),

@@ -10,6 +10,14 @@ static void format_erased(const struct view_cell *cell)
     }
 }
 
+static void format_facts(const struct view_cell *cell)
+{
+    if (cell->output->format != OUTPUT_TABLE &&
+        cell->output->syntax != OUTPUT_SYNTAX_CSV) {
+        view_list(cell);
+    }
+}
+
 /* A table shows lines in one cell, which has no room for this. */
 static void format_line_detail(const struct view_cell *cell)
 {
@@ -79,6 +87,22 @@ static const struct view hold_line_view = {
         {"sale", format_line_detail, .view = &line_sale_view}),
 };
 
+static const struct view order_fact_view = {
+    VIEW_FIELDS(
+        {"id", view_value},
+        {"sku_id", view_value},
+        {"quantity", view_always},
+        {"time", view_time},
+        {"location_id", view_value},
+        {"reference", view_value},
+        {"lot", view_value},
+        {"serials", view_value},
+        {"condition", view_enum, .text = "RETURN_CONDITION_"},
+        {"refund", view_money, .text = "currency"},
+        {"reporter", view_value},
+        {"version", view_value}),
+};
+
 const struct view hold_view = {
     VIEW_FIELDS(
         {"hold_id", view_value},
@@ -93,6 +117,8 @@ const struct view hold_view = {
         {"lines", view_list_always, .view = &hold_line_view},
         {"prices", view_frozen_prices, .view = &price_view},
         {"totals", view_optional, .view = &price_totals_view},
+        {"shipments", format_facts, .view = &order_fact_view},
+                {"returns", format_facts, .view = &order_fact_view}, {"report_state", view_omit},
         {"create_time", view_time},
         {"expire_time", view_time},
         {"end_time", view_time}),

@@ -173,7 +173,7 @@ static const struct output_column level_columns[] = {
     {"SAFETY", "safety_stock", true}, {"INCOMING", "incoming", true}, {0}};
 static const struct output_column level_rare_columns[] = {
     {"DAMAGED", "damaged", true}, {"QUALITY", "quality_control", true},
-    {"BACKORDER", "backorder_limit", true}, {"SHORTFALL", "shortfall", true}, {0}};
+    {"BACKORDER", "backorder_limit", true}, {"SHORTFALL", "shortfall", true}, {"DEFICIT", "deficit", true}, {0}};
 
 const struct view level_view = {
     VIEW_FIELDS(
@@ -189,6 +189,7 @@ const struct view level_view = {
         {"incoming", view_always},
         {"backorder_limit", view_always},
         {"shortfall", view_always},
+        {"deficit", view_value},
         {"update_time", view_time},
         {"etag", view_value},
         {"allotments", view_list, .view = &allotment_view},

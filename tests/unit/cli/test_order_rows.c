@@ -67,7 +67,8 @@ TEST(order_rows, a_line_is_paid_its_total_or_its_rounded_unit_price)
     EXPECT(joined_has(PRICED_LINE "3,5,0,EUR\n", "'total':{'currency':'EUR'}"));
     EXPECT(joined_has(PRICED_LINE "3,5,40,EUR\n", "may be the whole order's"));
     EXPECT(joined_has(PRICED_LINE "3,5,,\n", "currency: is missing"));
-    EXPECT(joined_has(PRICED_LINE "3,-5,,EUR\n", "an amount from 0"));
+    EXPECT(
+        joined_has(PRICED_LINE "3,-5,,EUR\n", "'refund':{'currency':'EUR','units':15}"));
     EXPECT(joined_has(PRICED_LINE "999999999999,999999999999,,EUR\n", "too large"));
 }
 

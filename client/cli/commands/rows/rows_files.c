@@ -92,7 +92,8 @@ static const struct command rows[] = {
      "Columns: order_number,sku_id,quantity,shipped,unit_price,currency,customer_id,order_time,ship_time\n"
      "Also accepted: source, version, status, location_id, cancelled, returned, total (of the line),\n"
      "refund, line_reference, line_count, and the other fields of RecordOrder. A row is one line of an\n"
-     "order; a JSON record with lines is a whole souk.v1.Order. Also reads souk export orders.\n"
+     "order; a JSON record with lines is a whole souk.v1.Order. Also reads souk export orders,\n"
+     "and Shopify's. A row without a SKU is money alone, and a negative quantity is a return.\n"
      "\n"
      "An order's rows may be anywhere in the files, and one bad row rejects them all. A newer version\n"
      "replaces the whole order, and an older one is ignored. Units that are not in stock are backordered.\n",
@@ -105,6 +106,7 @@ static const struct command rows[] = {
       {"overwrite", NULL, "also apply a version that Souk has already"},
       {"unordered", NULL, "faster, but scarce stock may not go to the oldest orders"},
       {"compare", NULL, "list the differences and change nothing; exit 1 if there are any"},
+      {"compare-stock", NULL, "with --compare, also check where and when units moved, and that open ones are in stock"},
       {"partial", NULL, "with --compare, do not look for orders that only Souk has"},
       DRY_RUN_OPTION, READER_OPTIONS,
       {"rejects", "FILE", "file for rejected rows (FILE.rejects.csv)"},
@@ -143,7 +145,8 @@ static const struct command rows[] = {
      "and expire_time, a level has a row for each lot.\n"
      "Also reads Shopify inventory, Magento source items, and the quantities in product exports.\n",
      "  souk import stock stock.csv\n  souk import stock stock.csv --again 2026-12-01\n",
-     {{"negative", "RULE", "for stock below 0: reject, or zero (the default for vendor formats)"},
+     {{"net-of-orders", NULL, "the quantities lack the units of open orders, so add what is committed"},
+      {"negative", "RULE", "for stock below 0: reject, or zero (the default for vendor formats)"},
       REPEATED_UNITS_OPTION, GUARD_OPTIONS,
       IMPORT_OPTIONS}, cli_import},
     {"import undo", "FILE", 1, 1, "take back the levels or prices of an import",
