@@ -23,12 +23,14 @@
     X(NODE_AIM)     /* a fault that waited strikes */                                    \
     X(NODE_DRIVE)   /* the split driver takes a step */                                  \
     X(NODE_CONVERT) /* a write of a shard's conversion is done */                        \
+    X(NODE_RPC)     /* the timer of an RPC handler; data: its call */                    \
     X(NODE_CALL)    /* a call has waited for long enough; epoch: which wait; data: it */ \
     X(NODE_FLOW)    /* a stage of a recommendation ends; data: the flow */               \
     X(CLIENT)       /* a client's timer; epoch: which one */                             \
     X(FAULT_BEGIN)  /* target: the place in the schedule */                              \
     X(FAULT_END)                                                                         \
     X(MEMBERS) /* whoever runs the cluster looks at its members */                       \
+    X(OUTBOX)  /* the senders of recorded orders look around */                          \
     X(ERASURE) /* target: one of the crowd */
 
 enum sim_event_kind {

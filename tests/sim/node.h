@@ -209,6 +209,8 @@ struct node_call {
     struct node_flow *flow;
     const struct recommend_ask *ask;
     struct split_driver_call *driven;
+    struct sim_rpc *rpc;
+    struct shard_call *asked; /* by the handler of `rpc` */
     uint64_t away; /* while it is at another node, or waits for an attempt: which wait */
 };
 
@@ -240,6 +242,8 @@ void node_call_ended(struct node_call *call);
 /* node_travel.c: false when the call is over. */
 bool node_travel(struct node_call *call);
 void node_travel_forward(struct node_call *call, uint64_t node_id);
+/* Submits the call in a later event. */
+void node_travel_pause(struct node_call *call);
 void node_travel_due(struct node_call *call, uint64_t away);
 void node_travel_serve(struct sim_node *node, const struct sim_packet *packet);
 void node_travel_answer(struct node_call *call);

@@ -9,6 +9,7 @@
 #include "shard/replica/command.h"
 #include "shard/replica/envelope.h"
 #include "tests/sim/archive.h"
+#include "tests/sim/node_rpc.h"
 #include "tests/sim/reconciler.h"
 #include "tests/sim/world.h"
 
@@ -234,6 +235,8 @@ void node_call_ended(struct node_call *call)
                                                      : slice_of(NULL, 0));
     } else if (call->request.kind == SIM_REQUEST_MEMBERS) {
         conduct_part(node, call);
+    } else if (call->request.kind == SIM_REQUEST_RPC) {
+        node_rpc_answered(call);
     } else if (call->request.kind == SIM_REQUEST_SURVEY) {
         reconciler_answered(call);
     } else if (call->request.kind == SIM_REQUEST_SPLIT) {

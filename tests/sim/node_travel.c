@@ -60,6 +60,12 @@ bool node_travel(struct node_call *call)
     return false;
 }
 
+void node_travel_pause(struct node_call *call)
+{
+    call->call.travel.sent_to = 0;
+    travel_wait(call, node_now(call->node).monotonic_us);
+}
+
 void node_travel_due(struct node_call *call, uint64_t away)
 {
     if (call->away != away) {

@@ -135,6 +135,7 @@ enum sim_request_kind {
     SIM_REQUEST_ALLOWANCE, /* the node tells its replica what it can afford */
     SIM_REQUEST_SPLIT,     /* of the split driver */
     SIM_REQUEST_CLAIM,     /* the node asks a removed one for the lead */
+    SIM_REQUEST_RPC,       /* of an RPC handler */
 };
 
 /* One try of an operation, as it travels; the command's bytes travel beside. */

@@ -194,13 +194,14 @@ static bool outbox_agrees(struct verdict *verdict, unsigned buyer)
 {
     struct events events = {0};
     const bool read = events_read(verdict, trade_outbox_buyer(buyer), &events);
-    const long long spent = revenue_of(&events, 0),
-                    paid = trade_outbox_spend(verdict->world->trade, buyer);
+    const long long spent = revenue_of(&events, 0);
+    int64_t paid = 0;
+    const bool known = trade_outbox_spend(verdict->world->trade, buyer, &paid);
     free(events.all);
-    return read && (spent == paid ||
+    return read && (!known || spent == paid ||
                     disagree(verdict,
                              "buyer %u of the outbox has paid %lld nanos, and spent %lld",
-                             buyer, paid, spent));
+                             buyer, (long long)paid, spent));
 }
 
 static bool buyer_is_right(const struct people_order *order, struct hash128 actor)

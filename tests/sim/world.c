@@ -12,6 +12,7 @@
 #include "tests/sim/judge.h"
 #include "tests/sim/members.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/node_rpc.h"
 
 enum {
     SKUS_LEAST = 4,
@@ -334,6 +335,7 @@ void world_close(struct sim_world *world)
         arena_close(&flow->arena);
         free(flow);
     }
+    trade_free(world->trade);
     while (world->free_calls != NULL) {
         struct node_call *call = world->free_calls;
         world->free_calls = call->next;
@@ -348,7 +350,7 @@ void world_close(struct sim_world *world)
     shard_map_close(&world->lineage.first);
     archive_close(&world->archive);
     free(world->people.orders);
-    trade_free(world->trade);
+
     homes_close(world);
 }
 
@@ -544,6 +546,9 @@ static void world_node_event(struct sim_world *world, const struct sim_event *ev
     case SIM_EVENT_NODE_CONVERT:
         node_split_convert(node);
         break;
+    case SIM_EVENT_NODE_RPC:
+        node_rpc_timer(event->data);
+        break;
     case SIM_EVENT_NODE_AIM:
         aim_strike(node);
         break;
@@ -606,6 +611,9 @@ static void world_event(struct sim_world *world, const struct sim_event *event)
         people_tick(world);
         crowd_tick(world);
         regulars_tick(world);
+        break;
+    case SIM_EVENT_OUTBOX:
+        trade_outbox_tick(world->trade);
         break;
     case SIM_EVENT_ERASURE:
         crowd_erase(world, event->target);

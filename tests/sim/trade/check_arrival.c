@@ -68,6 +68,7 @@ void arrival_movement(struct trade *trade, const struct trade_call *call,
                           [trade_location(movement->location_id)],
             (struct trade_fact){.call = call,
                                 .bucket = STOCK_BUCKET_ON_HAND,
+                                .receipt = puts_back,
                                 .units = movement->after[shown] - movement->before[shown],
                                 .time_ms = asked_ms > 0 ? asked_ms : movement->log_ms});
     }
@@ -100,10 +101,10 @@ static void facts_of_set(struct trade_level *level, const struct trade_call *cal
     for (unsigned bucket = 1; bucket < STOCK_BUCKET_INCOMING; bucket++) {
         if ((set->mask >> bucket & 1) != 0) {
             bool undated = set->occurred_ms == 0;
-            fact_add(level,
-                     (struct trade_fact){call, (enum stock_bucket)bucket, true, undated,
-                                         set->buckets[bucket],
-                                         undated ? call->value_ms : set->occurred_ms});
+            fact_add(level, (struct trade_fact){
+                                call, (enum stock_bucket)bucket, true, undated,
+                                set->buckets[bucket],
+                                undated ? call->value_ms : set->occurred_ms, false});
         }
     }
 }
@@ -116,9 +117,13 @@ static void facts_of_call(struct trade *trade, const struct trade_call *call)
         .call = call, .bucket = STOCK_BUCKET_ON_HAND, .units = call->units};
     if (command->kind == INVENTORY_STOCK_ADJUST) {
         fact.units = command->stock_adjust.delta;
+        fact.receipt = fact.units > 0 &&
+                       command->stock_adjust.reason != STOCK_REASON_SALE &&
+                       command->stock_adjust.reason != STOCK_REASON_RETURN;
         fact.time_ms = call_time(call, call->sku, command->stock_adjust.occurred_ms);
         fact_add(level, fact);
     } else if (command->kind == INVENTORY_DELIVERY_RECEIVE) {
+        fact.receipt = true;
         fact.time_ms = call_time(call, call->sku, command->delivery_change.occurred_ms);
         fact_add(level, fact);
     } else if (command->kind == INVENTORY_STOCK_MOVE) {
@@ -129,6 +134,8 @@ static void facts_of_call(struct trade *trade, const struct trade_call *call)
         fact_add_units(level, fact);
         fact.bucket = move->to_bucket;
         fact.units = move->quantity;
+        fact.receipt = move->bucket == STOCK_BUCKET_INCOMING ||
+                       trade_location(move->to_location_id) != call->location;
         fact_add_units(&trade->levels[call->sku][trade_location(move->to_location_id)],
                        fact);
     } else if (command->kind == INVENTORY_STOCK_SET) {
@@ -136,7 +143,7 @@ static void facts_of_call(struct trade *trade, const struct trade_call *call)
     } else if (command->kind == INVENTORY_COUNT_CLOSE && !command->count_close.discard) {
         fact_add(level,
                  (struct trade_fact){call, STOCK_BUCKET_ON_HAND, true, call->value_vague,
-                                     call->units, call->value_ms});
+                                     call->units, call->value_ms, false});
     }
     for (uint32_t i = 0;
          command->kind == INVENTORY_ORDER_CHANGE && i < command->order.item_count; i++) {
@@ -153,6 +160,25 @@ static bool fact_precedes(const struct trade_fact *fact, const struct trade_call
     return other == call || (other->completed_us < call->invoked_us &&
                              (!other->unsettled || other->logged_index[call->sku] <=
                                                        call->after_index[call->sku]));
+}
+
+/* A level without a value has no deficit from before its earliest receipt. */
+static int64_t level_forgiven(const struct trade_level *level,
+                              const struct trade_call *call)
+{
+    int64_t opened_ms = 0, sum = 0;
+    for (size_t turn = 0; turn < 2 * level->fact_count; turn++) {
+        const struct trade_fact *fact = &level->facts[turn % level->fact_count];
+        if (!fact_precedes(fact, call) || fact->bucket != STOCK_BUCKET_ON_HAND) {
+            continue;
+        }
+        if (turn >= level->fact_count) {
+            sum += fact->time_ms < opened_ms ? fact->units : 0;
+        } else if (fact->receipt && (opened_ms == 0 || fact->time_ms < opened_ms)) {
+            opened_ms = fact->time_ms;
+        }
+    }
+    return sum < 0 ? -sum : 0;
 }
 
 /* The bucket after the call. False: it depends on more than the updates. */
@@ -186,6 +212,9 @@ static bool level_expects(const struct trade_level *level, const struct trade_ca
                            (fact->vague || (counted && fact->time_ms == value.time_ms));
         }
     }
+    value.units += value.call == NULL && bucket == STOCK_BUCKET_ON_HAND
+                       ? level_forgiven(level, call)
+                       : 0;
     *out_units = value.units > 0 ? value.units : 0;
     return !value.vague && (value.call == NULL || changes <= EXACT_CHANGES);
 }

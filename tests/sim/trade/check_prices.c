@@ -70,6 +70,10 @@ void prices_decided(struct trade *trade, struct trade_call *call,
         call->granted[trade_sku(line->sku_id)] +=
             line->kit_role < KIT_ROLE_PART ? line->granted : 0;
     }
+    if (kind == INVENTORY_HOLD_MERGE && shrunk != NULL) {
+        order->merged +=
+            shrunk->merged + (shrunk->quote != NULL ? shrunk->quote->subtotal : 0);
+    }
     order->committed |= kind == INVENTORY_HOLD_COMMIT;
     order->retaken_us = outcome->retaken ? call->completed_us : order->retaken_us;
     order->paid += call->quote != NULL ? call->quote->total : 0;
@@ -85,9 +89,9 @@ void prices_decided(struct trade *trade, struct trade_call *call,
     order->refund_unknown |=
         (may_refund && order->inherits && !money_given(&call->refund)) ||
         (shrunk == order && !may_refund);
-    /* The units that a merge has brought have no price. */
+    /* The units that a merge has brought have a price only if their cart had one. */
     if (money_given(&call->refund)
-            ? !may_refund || !order_has_totals(order)
+            ? !may_refund || (!order_has_totals(order) && order->merged == 0)
             : must_refund && order_has_totals(order) && !order->inherits) {
         world_violation(trade->world, "refunds",
                         "request %llu lacks its refund, or has one without totals",
@@ -121,7 +125,8 @@ static void refunds_add_up(struct trade *trade, const struct trade_order *order,
     bool exact = hold != NULL && !order->refund_unknown &&
                  order->created->mode == HOLD_MODE_ALL_OR_NOTHING;
     int64_t rest = order->paid - order->refunded - kept;
-    if (rest < 0 || (exact && (rest > 0 || money.refunded != order->refunded))) {
+    if (rest < -order->merged ||
+        (exact && (rest > 0 || money.refunded != order->refunded))) {
         world_violation(trade->world, "refunds",
                         "order %llx has paid %lld, got %lld back and keeps %lld",
                         (unsigned long long)order->id.unique, (long long)order->paid,

@@ -44,6 +44,7 @@ static void quote_piece(struct quoting *quoting, struct trade_piece piece)
     struct trade_quote *quote = quoting->quote;
     int64_t cents = piece.quantity * UNIT_CENTS;
     if (quote->totals) {
+        quote->subtotal += cents;
         prices_append(&quoting->bytes, &(struct price_item){.kind = PRICE_PIECE,
                                                             .quantity = piece.quantity,
                                                             .subtotal = cents});

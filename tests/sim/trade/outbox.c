@@ -1,39 +1,48 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/*
- * The outbox of another shop system, on SKUs of its own. Traders deliver its orders' versions in any order, at once
- * and repeatedly. They read any replica first, however stale, where the RPC handler reads the leader.
- */
-#include "shard/base/assert.h"
+/* A shop, a warehouse and a till call the real RecordOrder handler, on SKUs of their own. They deliver the versions
+ * of their orders in any order, at once and repeatedly. Traders set up the stock and make the carts. */
+#include <string.h>
+
+#include "server/service/call/handler.h"
 #include "shard/inventory/kit.h"
-#include "shard/inventory/order_statement.h"
-#include "shard/query/sku_types.h"
-#include "tests/sim/trade/trade_private.h"
+#include "shard/inventory/order_details.h"
+#include "tests/sim/node_rpc.h"
+#include "tests/sim/trade/outbox_model.h"
 
 enum {
-    SKUS = 3, /* the kit follows, with one of the first and two of the second */
+    SKUS = OUTBOX_KIT,
     LEVELS = SKUS * TRADE_LOCATIONS,
     SETUP_CALLS = SKUS + 1 + LEVELS,
     STOCK = 100000,
     ORDERS_MAX = 4096,
     ACTIVE = 4,
-    VERSIONS = 8,
-    LINES_MOST = 3,
     WAIT_MS = 2000,
+    DAY_MS = 24 * 60 * 60 * 1000,
+    SENDERS = 3,
+    TICK_US = 40000,
+    CALL_US = 4000000,
 };
 
-static const char *const SKU_IDS[SKUS + 1] = {"R0", "R1", "R2", "R3"};
+extern const struct handler handler_RecordOrder;
 
-struct outbox_order {
-    uint64_t number;
-    struct inventory_hold_id cart; /* of one unit at the first level; {0, 0}: none */
-    struct inventory_hold_id id;
-    uint64_t newest; /* acknowledged version */
+/* It repeats a call until the outcome is known. */
+struct outbox_sender {
+    struct outbox_order *order; /* NULL: it is idle */
+    enum outbox_reporter reporter;
+    Souk__V1__RecordOrderRequest request;
+    struct sim_rpc *rpc;
+    bool repeats;
+    struct arena arena;
 };
 
 struct trade_outbox {
     struct inventory_sku skus[SKUS + 1];
     unsigned set_up; /* calls */
     bool setting_up;
+    bool
+        unknown; /* an order has left the ledger while a new version of it had no outcome */
+    struct rng rng;
+    struct outbox_sender senders[SENDERS];
     unsigned count;
     struct outbox_order orders[ORDERS_MAX];
 };
@@ -43,18 +52,25 @@ struct trade_outbox *trade_outbox_new(struct trade *trade)
     struct trade_outbox *outbox = arena_zalloc(&trade->arena, sizeof *outbox);
     struct buffer kit = {0};
     for (unsigned sku = 0; sku <= SKUS; sku++) {
-        outbox->skus[sku].sku_id = slice_from_string(SKU_IDS[sku]);
+        outbox->skus[sku].sku_id = slice_from_string(outbox_skus[sku]);
     }
     kit_append(&kit, (struct kit_part){outbox->skus[0].sku_id, 1});
     kit_append(&kit, (struct kit_part){outbox->skus[1].sku_id, 2});
     outbox->skus[SKUS].kit = arena_slice(&trade->arena, buffer_slice(&kit));
     buffer_close(&kit);
+    rng_init(&outbox->rng, hash_mix(trade->world->options.seed));
+    for (unsigned i = 0; i < SENDERS; i++) {
+        arena_init(&outbox->senders[i].arena, NULL, 0, 0);
+    }
     return outbox;
 }
 
-static const struct inventory_sku *sku_lookup(void *context, struct slice sku_id)
+void trade_outbox_close(struct trade_outbox *outbox)
 {
-    return &((struct trade_outbox *)context)->skus[world_number(sku_id)];
+    for (unsigned i = 0; outbox != NULL && i < SENDERS; i++) {
+        sim_rpc_free(outbox->senders[i].rpc);
+        arena_close(&outbox->senders[i].arena);
+    }
 }
 
 /* The first two share a bucket, and the third has the next one, which is mostly on their shard. */
@@ -65,63 +81,7 @@ struct hash128 trade_outbox_buyer(unsigned buyer)
                             hash_mix(buyer + 1)};
 }
 
-static unsigned buyer_of_version(const struct outbox_order *order, uint64_t version)
-{
-    return (unsigned)(hash_mix(order->number * VERSIONS + version / 2) %
-                      TRADE_OUTBOX_BUYERS);
-}
-
-/* The last SKU has one unit, so most of its lines wait. They never ship. */
-static struct order_statement
-version_of(struct trade *trade, const struct outbox_order *order, uint64_t version)
-{
-    struct order_statement statement = {
-        .source = slice_from_string("shop"),
-        .number = slice_of(&order->number, sizeof order->number),
-        .version = version,
-        .update_ms = SIM_WALL_START_MS,
-        .currency = "EUR",
-        .minor_unit = CENT_NANOS};
-    struct rng rng;
-    rng_init(&rng,
-             hash_mix(trade->world->options.seed ^ hash_mix(order->number)) + version);
-    statement.line_count = (uint32_t)sim_between(&rng, 1, LINES_MOST);
-    statement.lines =
-        arena_zalloc(&trade->arena, statement.line_count * sizeof *statement.lines);
-    const bool ends = sim_percent(&rng, 50);
-    for (uint32_t i = 0; i < statement.line_count; i++) {
-        const uint64_t sku = (order->number + i + sim_percent(&rng, 20)) % (SKUS + 1),
-                       quantity = sim_between(&rng, 1, 4);
-        const uint64_t shipped = sku == SKUS - 1 ? 0 : rng_below(&rng, quantity + 1);
-        struct stated_line *line = &statement.lines[i];
-        *line = (struct stated_line){.sku_id = trade->outbox->skus[sku].sku_id,
-                                     .units = {(int64_t)quantity, (int64_t)shipped},
-                                     .priced = true,
-                                     .has_refund = true,
-                                     .asked = i};
-        line->location_id = trade_location_id(trade, sim_percent(&rng, 20));
-        line->units[STATED_CANCELLED] =
-            (int64_t)(ends ? quantity - shipped
-                           : rng_below(&rng, quantity - shipped + 1));
-        line->units[STATED_RETURNED] = (int64_t)rng_below(&rng, shipped + 1);
-        line->paid = (int64_t)rng_below(&rng, 10000);
-        line->refunded = line->paid *
-                         (line->units[STATED_CANCELLED] + line->units[STATED_RETURNED]) /
-                         (int64_t)quantity;
-        if (sim_percent(&rng, 20)) { /* goodwill, or a fee */
-            line->refunded = (int64_t)rng_below(&rng, (uint64_t)line->paid + 1);
-        }
-    }
-    struct buffer buyer = {0};
-    sale_buyer_encode(&buyer,
-                      &(struct sale_buyer){
-                          .actor = trade_outbox_buyer(buyer_of_version(order, version))});
-    statement.buyer = arena_slice(&trade->arena, buffer_slice(&buyer));
-    buffer_close(&buyer);
-    return statement;
-}
-
-/* --- Calls ------------------------------------------------------------------------------- */
+/* --- What traders do ----------------------------------------------------------------------- */
 
 static int64_t first_stock(unsigned level)
 {
@@ -146,6 +106,7 @@ static void choose_setup(struct trade_choice *choice)
                 .location_id = trade_location_id(choice->trade, level % TRADE_LOCATIONS),
                 .bucket = STOCK_BUCKET_ON_HAND,
                 .delta = first_stock(level),
+                .occurred_ms = SIM_WALL_START_MS - DAY_MS,
                 .reason = STOCK_REASON_RECEIPT}};
     }
 }
@@ -168,16 +129,173 @@ static void choose_cart(struct trade_choice *choice)
                         .nonce = choice->call->request}};
 }
 
-static bool binding_read(struct trade *trade, struct inventory_hold_id key,
-                         struct arena *arena, struct order_binding *out)
+bool trade_outbox_choose(struct trade_choice *choice)
 {
-    struct replica_query query;
-    const struct replica_answer *answer =
-        QUERY_PACK(ORDER_KEY, arena, &query, &key) == STATUS_OK
-            ? people_read(trade->world, REPLICA_SKU, key.anchor, &query, arena)
-            : NULL;
-    return answer != NULL && answer->status == STATUS_OK &&
-           QUERY_UNPACK(ORDER_KEY, answer->response, arena, out) == STATUS_OK;
+    struct trade_outbox *outbox = choice->trade->outbox;
+    struct outbox_order *order = NULL;
+    if (!outbox->setting_up && outbox->set_up < SETUP_CALLS) {
+        outbox->setting_up = true;
+        order = outbox->orders;
+        choose_setup(choice);
+    } else if (!outbox->setting_up && outbox->count < ORDERS_MAX &&
+               (outbox->count == 0 || sim_percent(choice->rng, 20))) {
+        order = &outbox->orders[outbox->count];
+        order->number = ++outbox->count;
+        order->seed = rng_next(choice->rng);
+        order = sim_percent(choice->rng, 50) ? order : NULL;
+        if (order != NULL) {
+            choose_cart(choice);
+        }
+        if (outbox->count == 1) {
+            trade_outbox_tick(choice->trade);
+        }
+    }
+    choice->call->stated = order;
+    choice->operation->kind = SIM_MULTI_ORDER;
+    return order != NULL;
+}
+
+void trade_outbox_decided(struct trade *trade, const struct trade_call *call,
+                          const struct inventory_outcome *outcome)
+{
+    struct trade_outbox *outbox = trade->outbox;
+    if (outbox->setting_up) {
+        outbox->setting_up = false;
+        outbox->set_up += call->done;
+    } else if (call->done) {
+        call->stated->cart = outcome->hold.hold_id;
+    }
+}
+
+/* --- Senders ------------------------------------------------------------------------------- */
+
+/* Only some of the shop's versions name the cart, so it is adopted or comes too late. */
+static void sender_choose(struct trade_outbox *outbox, struct outbox_sender *sender)
+{
+    struct rng *rng = &outbox->rng;
+    struct outbox_order *order = sender->order =
+        &outbox->orders[outbox->count - 1 -
+                        rng_below(rng, outbox->count < ACTIVE || sim_percent(rng, 15)
+                                           ? outbox->count
+                                           : ACTIVE)];
+    sender->reporter =
+        order->number % 2 == 0 ? OUTBOX_SHOP : rng_below(rng, OUTBOX_REPORTERS);
+    sender->repeats = false;
+    const uint64_t next = order->newest[sender->reporter] + 2;
+    arena_reset(&sender->arena);
+    souk__v1__record_order_request__init(&sender->request);
+    sender->request.order = outbox_version(
+        order, sender->reporter,
+        sim_between(rng, 1, next < OUTBOX_VERSIONS ? next : OUTBOX_VERSIONS),
+        &sender->arena);
+    if (sender->reporter == OUTBOX_SHOP && order->cart.unique != 0 &&
+        sim_percent(rng, 70)) {
+        sender->request.order->hold_id =
+            arena_alloc(&sender->arena, INVENTORY_ID_BYTES_MAX);
+        inventory_hold_id_format(order->cart, sender->request.order->hold_id);
+    }
+}
+
+static void sender_acknowledged(struct sim_world *world, struct outbox_sender *sender,
+                                const Souk__V1__RecordOrderResponse *response)
+{
+    struct outbox_order *order = sender->order;
+    uint64_t *newest = &order->newest[sender->reporter];
+    const bool ignored =
+        response->outcome == SOUK__V1__RECORD_OUTCOME__RECORD_OUTCOME_IGNORED;
+    struct inventory_hold_id id = {0};
+    if (response->order == NULL ||
+        inventory_hold_id_parse(slice_from_string(response->order->hold_id), &id) !=
+            STATUS_OK ||
+        (order->id.unique != 0 && order->id.unique != id.unique) ||
+        response->n_differences > 0) {
+        world_violation(world, "recorded",
+                        "order %llu has two holds, or differs from itself",
+                        (unsigned long long)order->number);
+    }
+    order->id = id;
+    *newest = sender->request.order->version > *newest ? sender->request.order->version
+                                                       : *newest;
+    world->counts.trade.recorded_versions += !ignored;
+    world->counts.trade.reported_versions += !ignored && sender->reporter != OUTBOX_SHOP;
+    world->counts.trade.ignored_versions += ignored;
+    sender->order = NULL;
+}
+
+static void sender_poll(struct trade *trade, struct outbox_sender *sender)
+{
+    const ProtobufCMessage *response = NULL;
+    const struct problem *result = sim_rpc_result(sender->rpc, &response);
+    if (result == NULL) {
+        return;
+    }
+    if (result->status == STATUS_OK) {
+        sender_acknowledged(trade->world, sender,
+                            (const Souk__V1__RecordOrderResponse *)response);
+    } else if (result->status == STATUS_ALREADY_EXISTS) {
+        trade->outbox->unknown |=
+            sender->repeats &&
+            sender->request.order->version > sender->order->newest[sender->reporter];
+        sender->order = NULL;
+    } else if (result->status == STATUS_INVALID || result->status == STATUS_NOT_FOUND ||
+               result->status == STATUS_INTERNAL) {
+        world_violation(trade->world, "recorded", "order %llu is refused: %s",
+                        (unsigned long long)sender->order->number, result->message);
+    }
+    sender->repeats = true;
+    sim_rpc_free(sender->rpc);
+    sender->rpc = NULL;
+}
+
+void trade_outbox_tick(struct trade *trade)
+{
+    struct trade_outbox *outbox = trade->outbox;
+    struct sim_world *world = trade->world;
+    for (struct outbox_sender *sender = outbox->senders;
+         sender < outbox->senders + SENDERS; sender++) {
+        struct sim_node *node = &world->nodes[rng_below(&outbox->rng, world->node_count)];
+        if (sender->rpc != NULL) {
+            sender_poll(trade, sender);
+        } else if (sender->order == NULL && world->phase == SIM_PHASE_FAULTS &&
+                   !world_lulls(world) && sim_percent(&outbox->rng, 15)) {
+            sender_choose(outbox, sender);
+        }
+        if (sender->order != NULL && sender->rpc == NULL && node->up &&
+            node->node_id != 0 && node->paused_until_us <= world->now_us) {
+            sender->rpc = sim_rpc_start(node, &handler_RecordOrder, &sender->request.base,
+                                        sim_percent(&outbox->rng, 10)
+                                            ? sim_between(&outbox->rng, 1, TICK_US)
+                                            : CALL_US);
+        }
+    }
+    world_plan(world, world->now_us + TICK_US, SIM_EVENT_OUTBOX, 0, 0, NULL);
+}
+
+bool trade_outbox_rests(const struct trade_outbox *outbox)
+{
+    for (unsigned i = 0; outbox != NULL && i < SENDERS; i++) {
+        if (outbox->senders[i].order != NULL) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* --- The books ----------------------------------------------------------------------------- */
+
+bool trade_outbox_spend(struct trade *trade, unsigned buyer, int64_t *out_nanos)
+{
+    const struct trade_outbox *outbox = trade != NULL ? trade->outbox : NULL;
+    struct outbox_books books = {0};
+    for (unsigned i = 0; outbox != NULL && i < outbox->count; i++) {
+        const struct outbox_order *order = &outbox->orders[i];
+        if (order->newest[OUTBOX_SHOP] > 0 &&
+            outbox_buyer_of(order, order->newest[OUTBOX_SHOP]) == buyer) {
+            outbox_expect(order, &books);
+        }
+    }
+    *out_nanos = (books.paid - books.refunded) * CENT_NANOS;
+    return outbox == NULL || !outbox->unknown;
 }
 
 static const struct inventory_answer *
@@ -188,187 +306,48 @@ order_read(struct trade *trade, struct inventory_hold_id id, struct arena *arena
         (struct inventory_query){.kind = INVENTORY_QUERY_ORDER, .hold_id = id}, arena);
 }
 
-static bool choose_delivery(struct trade_choice *choice, const struct outbox_order *order,
-                            struct arena *arena)
-{
-    struct trade *trade = choice->trade;
-    const uint64_t version = sim_between(
-        choice->rng, 1, order->newest + 2 < VERSIONS ? order->newest + 2 : VERSIONS);
-    struct order_statement statement = version_of(trade, order, version);
-    const struct inventory_hold_id key =
-        order_key(statement.source, statement.number, SIM_HASH_SEED);
-    struct order_binding binding, own;
-    struct problem problem;
-    if (!binding_read(trade, key, arena, &binding)) {
-        return false;
-    }
-    if (binding.hold_id.unique == 0) {
-        *choice->command = (struct inventory_command){
-            .kind = INVENTORY_ORDER_BIND,
-            .order_bind = {key, order->cart.unique != 0 ? order->cart : key,
-                           SIM_WALL_START_MS + (int64_t)(trade->world->now_us / 1000)}};
-        return true;
-    }
-    const struct inventory_answer *found = order_read(trade, binding.hold_id, arena);
-    if (found == NULL ||
-        (found->hold_count == 0 &&
-         (found->status != STATUS_NOT_FOUND ||
-          !binding_read(trade, binding.hold_id, arena, &own) || own.recorded))) {
-        return false;
-    }
-    enum status status =
-        order_statement_complete(&statement, found->hold_count > 0 ? found->holds : NULL,
-                                 sku_lookup, trade->outbox, arena, &problem);
-    ASSERT(status == STATUS_OK);
-    choice->call->version = version;
-    *choice->command = (struct inventory_command){
-        .kind = INVENTORY_ORDER_RECORD,
-        .order = {.hold_id = binding.hold_id,
-                  .prepare_ms = WAIT_MS,
-                  .copy = arena_slice(&trade->arena, found->order_copy),
-                  .statement = order_statement_pack(&statement, &trade->arena)}};
-    return true;
-}
-
-bool trade_outbox_choose(struct trade_choice *choice)
-{
-    struct trade_outbox *outbox = choice->trade->outbox;
-    struct outbox_order *order = outbox->orders;
-    bool chosen = !outbox->setting_up;
-    if (chosen && outbox->set_up < SETUP_CALLS) {
-        outbox->setting_up = true;
-        choose_setup(choice);
-    } else if (chosen && (outbox->count == 0 ||
-                          (outbox->count < ORDERS_MAX && sim_percent(choice->rng, 10)))) {
-        order += outbox->count;
-        order->number = ++outbox->count;
-        chosen = sim_percent(choice->rng, 50);
-        if (chosen) {
-            choose_cart(choice);
-        }
-    } else if (chosen) {
-        struct arena arena;
-        order +=
-            outbox->count - 1 -
-            rng_below(choice->rng, outbox->count < ACTIVE || sim_percent(choice->rng, 15)
-                                       ? outbox->count
-                                       : ACTIVE);
-        arena_init(&arena, NULL, 0, 0);
-        chosen = choose_delivery(choice, order, &arena);
-        arena_close(&arena);
-    }
-    choice->call->stated = chosen ? order : NULL;
-    choice->operation->kind = SIM_MULTI_ORDER;
-    return chosen;
-}
-
-void trade_outbox_decided(struct trade *trade, const struct trade_call *call,
-                          const struct inventory_outcome *outcome)
-{
-    struct trade_outbox *outbox = trade->outbox;
-    struct outbox_order *order = call->stated;
-    const struct inventory_hold_id id = call->command.order.hold_id;
-    if (outbox->setting_up) {
-        outbox->setting_up = false;
-        outbox->set_up += call->done;
-    } else if (call->command.kind == INVENTORY_HOLD_CREATE && call->done) {
-        order->cart = outcome->hold.hold_id;
-    } else if (call->command.kind == INVENTORY_ORDER_RECORD) {
-        if (order->id.unique != 0 && order->id.unique != id.unique) {
-            world_violation(trade->world, "recorded", "order %llu has two holds",
-                            (unsigned long long)order->number);
-        } else if (!call->done && !inventory_outcome_again(outcome->status) &&
-                   outcome->status != STATUS_ETAG_MISMATCH) {
-            world_violation(trade->world, "recorded", "order %llu is refused with %s",
-                            (unsigned long long)order->number,
-                            status_name(outcome->status));
-        }
-        order->id = id;
-        order->newest =
-            call->done && call->version > order->newest ? call->version : order->newest;
-        trade->world->counts.trade.recorded_versions +=
-            call->done && !outcome->superseded;
-        trade->world->counts.trade.ignored_versions += outcome->superseded;
-    }
-}
-
-/* --- The books --------------------------------------------------------------------------- */
-
-int64_t trade_outbox_spend(struct trade *trade, unsigned buyer)
-{
-    int64_t cents = 0;
-    for (unsigned i = 0;
-         trade != NULL && trade->outbox != NULL && i < trade->outbox->count; i++) {
-        const struct outbox_order *order = &trade->outbox->orders[i];
-        if (order->newest > 0 && buyer_of_version(order, order->newest) == buyer) {
-            const struct order_statement newest = version_of(trade, order, order->newest);
-            for (uint32_t k = 0; k < newest.line_count; k++) {
-                cents += newest.lines[k].paid - newest.lines[k].refunded;
-            }
-        }
-    }
-    return cents * CENT_NANOS;
-}
-
-struct outbox_books {
-    int64_t gone[LEVELS], committed[LEVELS], waiting[LEVELS];
-};
-
-/* Returns false if the order's money or version is wrong. An ended one may have left the ledger. */
-static bool books_add_order(struct trade *trade, const struct outbox_order *order,
+/* An ended order may have left the ledger. */
+static void books_add_order(struct trade *trade, const struct outbox_order *order,
                             struct outbox_books *books)
 {
     const struct inventory_answer *found = order_read(trade, order->id, &trade->arena);
-    const struct order_statement newest = version_of(trade, order, order->newest);
-    struct order_details details = {0};
-    if (order->newest == 0) { /* a version that timed out may have committed its cart */
-        books->committed[0] +=
-            found->hold_count > 0 && found->holds->state == HOLD_STATE_COMMITTED;
-        return true;
+    struct order_details details;
+    books->paid = books->refunded = 0;
+    outbox_expect(order, books);
+    if (found->hold_count == 0) {
+        return;
     }
-    if (found->hold_count > 0) {
-        order_details_of(found->holds, &trade->arena, &details);
-    }
+    order_details_of(found->holds, &trade->arena, &details);
     for (uint32_t i = 0; i < details.line_count; i++) {
         const struct inventory_hold_line *line = &found->holds->lines[i];
         if (line->backordered > 0 && line->kit_role != KIT_ROLE_KIT) {
-            books->waiting[world_number(line->sku_id) * TRADE_LOCATIONS +
-                           trade_location(line->location_id)] += line->backordered;
+            books->levels[world_number(line->sku_id)][trade_location(line->location_id)]
+                .waiting += line->backordered;
         }
     }
-    struct line_money money = order_money(&details);
-    for (const struct stated_line *line = newest.lines;
-         line < newest.lines + newest.line_count; line++) {
-        const int64_t *units = line->units;
-        money.paid -= line->paid;
-        money.refunded -= line->refunded;
-        for (unsigned sku = 0; sku < SKUS; sku++) {
-            const int64_t each = world_number(line->sku_id) == SKUS
-                                     ? (sku + 1) % SKUS
-                                     : world_number(line->sku_id) == sku;
-            const unsigned level =
-                sku * TRADE_LOCATIONS + trade_location(line->location_id);
-            books->gone[level] += each * (units[STATED_SHIPPED] - units[STATED_RETURNED]);
-            books->committed[level] +=
-                each * (units[STATED_QUANTITY] - units[STATED_SHIPPED] -
-                        units[STATED_CANCELLED]);
-        }
+    const struct line_money money = order_money(&details);
+    if (details.version != order->newest[OUTBOX_SHOP] || money.paid != books->paid ||
+        money.refunded != books->refunded) {
+        world_violation(trade->world, "recorded",
+                        "order %llu has %lld paid and %lld refunded; its newest versions "
+                        "give %lld and %lld",
+                        (unsigned long long)order->number, (long long)money.paid,
+                        (long long)money.refunded, (long long)books->paid,
+                        (long long)books->refunded);
     }
-    return found->hold_count == 0 ||
-           (details.version == order->newest && money.paid == 0 && money.refunded == 0);
 }
 
 void trade_outbox_finish(struct trade *trade)
 {
     const struct trade_outbox *outbox = trade->outbox;
     struct outbox_books books = {0};
-    for (unsigned i = 0; i < outbox->count; i++) {
-        if (!books_add_order(trade, &outbox->orders[i], &books)) {
-            world_violation(trade->world, "recorded",
-                            "order %u is not its newest version", i + 1);
-        }
+    if (outbox->count == 0 || outbox->unknown) {
+        return;
     }
-    for (unsigned i = 0; outbox->count > 0 && i < LEVELS; i++) {
+    for (unsigned i = 0; i < outbox->count; i++) {
+        books_add_order(trade, &outbox->orders[i], &books);
+    }
+    for (unsigned i = 0; i < LEVELS; i++) {
         const struct slice sku_id = outbox->skus[i / TRADE_LOCATIONS].sku_id,
                            location_id = trade_location_id(trade, i % TRADE_LOCATIONS);
         const int64_t *buckets =
@@ -380,18 +359,28 @@ void trade_outbox_finish(struct trade *trade)
                                                 .location_count = 1},
                        &trade->arena)
                 ->levels->buckets;
-        const int64_t on_hand = first_stock(i) - books.gone[i],
-                      lacking = books.committed[i] - on_hand;
+        struct outbox_level *level =
+            &books.levels[i / TRADE_LOCATIONS][i % TRADE_LOCATIONS];
+        if (i ==
+            OUTBOX_SCARCE *
+                TRADE_LOCATIONS) { /* Souk chooses where its lines wait, so only their sum is known */
+            level[1].committed += level->committed - buckets[STOCK_BUCKET_COMMITTED];
+            level->committed = buckets[STOCK_BUCKET_COMMITTED];
+        }
+        const int64_t on_hand = first_stock(i) - level->gone,
+                      lacking = level->committed - on_hand;
         if (buckets[STOCK_BUCKET_ON_HAND] != on_hand ||
-            buckets[STOCK_BUCKET_COMMITTED] != books.committed[i] ||
-            books.waiting[i] != (lacking > 0 ? lacking : 0)) {
+            buckets[STOCK_BUCKET_COMMITTED] != level->committed ||
+            buckets[STOCK_BUCKET_DAMAGED] != level->damaged ||
+            level->waiting != (lacking > 0 ? lacking : 0)) {
             world_violation(trade->world, "recorded",
-                            "level %u has %lld on hand, %lld committed and %lld waiting; "
-                            "its orders give %lld and %lld",
+                            "level %u has %lld on hand, %lld committed, %lld damaged and "
+                            "%lld waiting; its orders give %lld, %lld and %lld",
                             i, (long long)buckets[STOCK_BUCKET_ON_HAND],
                             (long long)buckets[STOCK_BUCKET_COMMITTED],
-                            (long long)books.waiting[i], (long long)on_hand,
-                            (long long)books.committed[i]);
+                            (long long)buckets[STOCK_BUCKET_DAMAGED],
+                            (long long)level->waiting, (long long)on_hand,
+                            (long long)level->committed, (long long)level->damaged);
         }
     }
 }

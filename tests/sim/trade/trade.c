@@ -55,6 +55,7 @@ void trade_free(struct trade *trade)
         free(level->moments);
         free(level->facts);
     }
+    trade_outbox_close(trade->outbox);
     map_close(&trade->calls_by_request);
     map_close(&trade->orders_by_id);
     free(trade->serials);
@@ -109,7 +110,7 @@ bool trade_is_set_up(const struct trade *trade)
 bool trade_rests(struct trade *trade)
 {
     struct arena arena;
-    bool rests = world_is_even(trade->world);
+    bool rests = world_is_even(trade->world) && trade_outbox_rests(trade->outbox);
     arena_init(&arena, NULL, 0, 0);
     for (unsigned sku = 0; rests && sku < TRADE_SKUS; sku++) {
         const struct slice sku_id = trade_sku_id(trade, sku);

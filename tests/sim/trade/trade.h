@@ -36,6 +36,7 @@ enum {
     X(exchanges)                                                                         \
     X(refunds)                                                                           \
     X(recorded_versions)                                                                 \
+    X(reported_versions)                                                                 \
     X(ignored_versions)
 
 struct trade_totals {
@@ -73,8 +74,9 @@ void trade_finish(struct trade *trade);
 enum {
     TRADE_OUTBOX_BUYERS = 4,
 };
+void trade_outbox_tick(struct trade *trade);
 struct hash128 trade_outbox_buyer(unsigned buyer);
-/* Charges less refunds of the newest versions, in nanos. `trade` may be NULL. */
-int64_t trade_outbox_spend(struct trade *trade, unsigned buyer);
+/* Charges less refunds of the newest versions, in nanos. `trade` may be NULL. False: those are not known. */
+bool trade_outbox_spend(struct trade *trade, unsigned buyer, int64_t *out_nanos);
 
 #endif

@@ -71,7 +71,7 @@ struct trade_quote {
     unsigned
         rushed; /* 1 << the only offer of all its units, which traders race for; or 0 */
     bool totals;
-    int64_t total; /* in cents */
+    int64_t total, subtotal; /* in cents */
     struct trade_piece pieces[TRADE_PIECES_MAX];
     unsigned piece_count;
 };
@@ -112,6 +112,8 @@ struct trade_order {
         shipped_unnumbered; /* such a unit may return with a serial number that is not in use */
     struct trade_account accounts[TRADE_SKUS][TRADE_LOCATIONS];
     int64_t paid, refunded; /* in cents */
+
+    int64_t merged; /* the most that the carts merged into it can cost */
     bool committed;
     uint64_t retaken_us;             /* when a late commit was acknowledged */
     const struct trade_call *shrunk; /* the last call that may have taken units from it */
@@ -122,10 +124,8 @@ struct trade_call {
     uint64_t request;
     struct inventory_command command;
     struct trade_order *order;
-    const struct trade_quote *quote; /* may be NULL */
-    struct outbox_order
-        *stated; /* set if the call belongs to the outbox, as is the next */
-    uint64_t version;
+    const struct trade_quote *quote;  /* may be NULL */
+    struct outbox_order *stated;      /* set if the call belongs to the outbox */
     uint64_t after_index[TRADE_SKUS]; /* it takes effect later in the log */
     /* Its outcome. */
     uint64_t invoked_us, completed_us;
@@ -173,6 +173,7 @@ struct trade_fact {
     bool absolute;
     bool vague; /* the size of a change or the time of a value is not known */
     int64_t units, time_ms;
+    bool receipt;
 };
 
 struct trade_lot {
@@ -325,6 +326,8 @@ struct trade_outbox *trade_outbox_new(struct trade *trade);
 bool trade_outbox_choose(struct trade_choice *choice);
 void trade_outbox_decided(struct trade *trade, const struct trade_call *call,
                           const struct inventory_outcome *outcome);
+bool trade_outbox_rests(const struct trade_outbox *outbox);
+void trade_outbox_close(struct trade_outbox *outbox);
 void trade_outbox_finish(struct trade *trade);
 
 /* check_books.c */
