@@ -40,6 +40,11 @@ def point(location: Location) -> dict[str, int]:
     return {"latitude_e7": round(location.latitude * 1e7), "longitude_e7": round(location.longitude * 1e7)}
 
 
+def now() -> dict[str, int]:
+    seconds, nanos = divmod(time.time_ns(), 10**9)
+    return {"seconds": seconds, "nanos": nanos}
+
+
 def reason_of(error: Any) -> str:
     return str(dict(error.trailing_metadata() or ()).get("souk-reason", error.code().name))
 
@@ -49,7 +54,7 @@ class Shoppers:
         self.cluster, self.chain = cluster, cluster.chain
         self.nodes = [Stubs(cluster.context, address) for address in cluster.addresses]
         self.messages = {name: importlib.import_module(f"souk.v1.{name.lower()}_pb2")
-                         for name in ("Event", "Hold", "Price", "Recommend", "Stock")}
+                         for name in ("Event", "Hold", "Order", "Price", "Recommend", "Stock")}
         self.on_sale = range(self.chain.product_count)
         self.budget_ms = 0  # of recommendations; 0 leaves it to the deadline
         self.web = {each.id for each in self.chain.locations if "web" in each.channels}
@@ -59,6 +64,7 @@ class Shoppers:
         self.sold_out = {(sku, location) for sku, location, units in self.chain.levels() if not units}
         self.lock = threading.Lock()
         self.sold: collections.Counter[tuple[str, str]] = collections.Counter()  # by SKU and location
+        self.returned: collections.Counter[tuple[str, str]] = collections.Counter()
         self.seen: collections.Counter[str] = collections.Counter()
 
     def call(self, rng: random.Random, service: str, name: str, **fields: Any) -> Any:
@@ -91,12 +97,44 @@ class Shoppers:
     def till(self, rng: random.Random) -> None:
         """A sale has its time, so that it is recorded even if web orders have emptied the level."""
         sku, store, delta, _, till = next(self.sales)
-        seconds, nanos = divmod(time.time_ns(), 10**9)
         self.call(rng, "Stock", "AdjustStock", adjustment={
             "sku_id": sku, "location_id": store, "quantity": int(delta), "reason": "STOCK_REASON_SALE",
-            "reference": till, "occurred_time": {"seconds": seconds, "nanos": nanos}})
+            "reference": till, "occurred_time": now()})
         with self.lock:
             self.sold[sku, store] -= int(delta)
+
+    def report(self, rng: random.Random, number: str, reporter: str, version: int, **order: Any) -> Any:
+        return self.call(rng, "Order", "RecordOrder", order={
+            "source": "web", "order_number": number, "reporter": reporter, "version": version,
+            "update_time": now(), **order}).order
+
+    def web_order(self, rng: random.Random, sku: str, location: str) -> str:
+        """The location hands a unit over, and the web shop then reports that too. Returns the order's number."""
+        number = uuid.uuid4().hex
+        line = {"sku_id": sku, "quantity": 1, "location_id": location}
+        self.report(rng, number, "web", 1, lines=[line], buyer={"customer_id": rng.choice(self.customers)})
+        with self.lock:
+            self.sold[sku, location] += 1
+        self.report(rng, number, location, 1, shipments=[{"id": "handover", "time": now(), **line}])
+        hold = self.report(rng, number, "web", 2, lines=[{"shipped": 1, **line}])
+        require([(each.location_id, each.shipped) for each in hold.lines] == [(location, 1)], "wrong shipment")
+        return number
+
+    def collection(self, rng: random.Random) -> None:
+        """A shopper fetches a unit from a store whose tills sell that SKU."""
+        sku, store, *_ = next(self.sales)
+        self.web_order(rng, sku, store)
+
+    def store_return(self, rng: random.Random) -> None:
+        """A unit from a warehouse comes back at a till."""
+        store = rng.choice(self.chain.stores)
+        sku = sku_id(self.chain.wanted(rng, store.products))
+        number = self.web_order(rng, sku, min(self.web - {each.id for each in self.chain.stores}))
+        hold = self.report(rng, number, store.id, 1, returns=[
+            {"id": "return", "time": now(), "sku_id": sku, "quantity": 1, "location_id": store.id}])
+        require([(each.location_id, each.quantity) for each in hold.returns] == [(store.id, 1)], "wrong return")
+        with self.lock:
+            self.returned[sku, store.id] += 1
 
     def view(self, rng: random.Random) -> None:
         event = {"event_id": uuid.uuid4().hex, "customer_id": rng.choice(self.customers), "kind": "EVENT_KIND_VIEW",

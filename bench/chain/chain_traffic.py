@@ -69,7 +69,8 @@ def grow(shoppers: Shoppers) -> Outcome:
 def shares(shoppers: Shoppers) -> dict[Operation, int]:
     """The operations of a day, in percent."""
     return {shoppers.search: 20, shoppers.category: 10, shoppers.for_you: 20, shoppers.nearest: 15,
-            shoppers.session: 5, shoppers.view: 15, shoppers.till: 10, shoppers.checkout: 5}
+            shoppers.session: 5, shoppers.view: 13, shoppers.till: 10, shoppers.checkout: 5,
+            shoppers.collection: 1, shoppers.store_return: 1}
 
 
 def mix(shoppers: Shoppers) -> Operation:

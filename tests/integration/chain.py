@@ -22,7 +22,7 @@ def levels_of(path: pathlib.Path, column: str = "on_hand") -> Levels:
 
 
 def check(phase: str, shoppers: Shoppers, outcome: traffic.Outcome, before: Levels, *, overwritten: bool = False) -> Levels:
-    """Each level is `before` less its sales. If it was `overwritten` meanwhile, only the later sales count."""
+    """Each level is `before` less its sales, plus its returns. If it was `overwritten` meanwhile, only the later ones count."""
     assert not outcome.faults, f"{phase}: {dict(outcome.faults)}"
     assert shoppers.sold, f"{phase}: nothing was sold"
     cluster, file = shoppers.cluster, shoppers.chain.file(f"after-{phase}")
@@ -30,11 +30,13 @@ def check(phase: str, shoppers: Shoppers, outcome: traffic.Outcome, before: Leve
     after = levels_of(file)
     assert after.keys() == before.keys(), f"{phase}: {len(after)} levels instead of {len(before)}"
     for level, units in after.items():
-        least = before[level] - shoppers.sold[level]
-        assert least <= units <= (before[level] if overwritten else least), f"{phase}: {level} has {units}, not {least}"
+        sold, returned = shoppers.sold[level], shoppers.returned[level]
+        least, most = (-sold, returned) if overwritten else (returned - sold,) * 2
+        assert least <= units - before[level] <= most, f"{phase}: {level} has {units}, not {before[level] + least}"
     assert levels_of(file, "available") == after, f"{phase}: units are still reserved"
     print(f"ok - {phase}: {shoppers.sold.total()} units sold")
     shoppers.sold.clear()
+    shoppers.returned.clear()
     return after
 
 
