@@ -67,10 +67,12 @@ def adjust_as_of(node, sku, quantity, age_s):
 
 
 def count_and_overdraw():
-    for sku in "COUNTED", "OWED":
+    for sku in "COUNTED", "OWED", "EARLY":
         sell(sku)
     SHOP.SetStock(sku_id="COUNTED", location_id="a", on_hand=10, occurred_time={"seconds": int(time.time()) - 3600})
-    adjust_as_of(SHOP, "OWED", -3, 60)
+    adjust_as_of(SHOP, "OWED", 1, 120)
+    adjust_as_of(SHOP, "OWED", -4, 60)
+    adjust_as_of(SHOP, "EARLY", -3, 60)
 
 
 def drop_orders(path):
@@ -206,6 +208,7 @@ def orders_keep_their_units_and_their_turn():
 def late_facts_meet_the_same_counts_and_deficits():
     for node in NODES:
         assert (adjust_as_of(node, "COUNTED", -2, 7200), adjust_as_of(node, "OWED", 5, 0)) == (10, 2)
+        assert adjust_as_of(node, "EARLY", 5, 0) == 5
 
 
 if COPY is SHOP:

@@ -280,7 +280,8 @@ def an_order_keeps_its_end_and_its_line_ids(cluster):
 
 def a_later_version_corrects_a_serial_number(cluster):
     cluster.UpsertSku(sku={"sku_id": "PHONE", "lot_tracking": "LOT_TRACKING_SERIALS"})
-    cluster.AdjustStock(adjustment={"sku_id": "PHONE", "location_id": "a", "quantity": 3, "serials": ["p1", "p2", "p3"]})
+    cluster.AdjustStock(adjustment={"sku_id": "PHONE", "location_id": "a", "quantity": 3, "serials": ["p1", "p2", "p3"],
+                                    "occurred_time": ago(1)})
     for version, (sent, left) in enumerate((("p2", "p3"), ("p3", "p2")), 1):
         state(cluster, "phones", version, [line("PHONE", 2, shipped=2, serials=["p1", sent])])
         found = str(cluster.ListLots(sku_id="PHONE", serials=True).lots)
