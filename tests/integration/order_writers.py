@@ -323,6 +323,9 @@ def prices_survive_merges_links_and_codes():
     assert cents(SHOP.MergeHolds(hold_id=hold, from_hold_id=other).hold.totals.total) == 2800
     assert cents(SHOP.CommitHold(hold_id=hold, buyer={"customer_id": "mia"}).hold.totals.total) == spend("mia") == 2800
     assert cents(SHOP.CancelHold(hold_id=hold, lines=[{"sku_id": sale, "quantity": 1}]).refund) == 800
+    hold = SHOP.CreateHold(lines=[{"sku_id": sale, "quantity": 1}]).hold.hold_id
+    SHOP.MergeHolds(hold_id=hold, from_hold_id=cart(sale))
+    assert [cents(each.sale.total) for each in SHOP.CommitHold(hold_id=hold).hold.lines] == [0, 800]
     souk("customer", "link", "mia", "phone")
     souk("customer", "link", "newcomer", "tablet")
     assert [cents(SHOP.QuotePrices(lines=[{"sku_id": first, "quantity": 1}], visitor_id=visitor).prices[0].offered_price)

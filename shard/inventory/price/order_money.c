@@ -121,11 +121,20 @@ static void deal_piece(const struct dealing *dealing, const struct price_piece *
     struct money_split refund = {price_piece_value(piece, piece->use_count, units.sold) -
                                      kept.amount,
                                  units.sold - units.kept};
+    /* The prices of a merged cart are not those of earlier lines that have none. Older orders keep their shares. */
+    wide below = dealing->first == 0 &&
+                         (dealing->details->one_purchase || !hold_state_sold(hold->state))
+                     ? piece->item.below.sold
+                     : 0;
     for (uint32_t i = dealing->first;
          i < hold->line_count && kept.weight + refund.weight > 0; i++) {
         struct line_details *line = &dealing->details->lines[i];
         if (hold->lines[i].kit_role >= KIT_ROLE_PART ||
             !slice_equal(hold->lines[i].sku_id, piece->item.sku_id)) {
+            continue;
+        }
+        below -= hold->lines[i].granted;
+        if (below >= 0 && !line->priced) {
             continue;
         }
         const int64_t has = price_line_kept(hold, i);
