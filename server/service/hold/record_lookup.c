@@ -4,6 +4,7 @@
 
 #include "shard/inventory/sourcing.h"
 #include "shard/query/sku_types.h"
+#include "shard/replica/command.h"
 
 static bool lookup_failed(struct recording *recording)
 {
