@@ -36,7 +36,7 @@ change() { # RPC [FIELDS], of the order that was just recorded
 
 # Prints the state, the lines, the returned and damaged units, the total, the refund, and each kit's total and shipped units.
 summary() { # NODE NUMBER
-  souk_at "$1" hold lookup shop "$2" -o json | jq -c 'def sum(f): [f // 0 | tonumber] | add;
+  souk_at "$1" hold lookup shop "$2" -o json | jq -c 'def sum(f): [f // 0 | tonumber] | add + 0;
     [.state, (.lines | length), sum(.lines[].returned), sum(.lines[].sale.damaged), sum(.totals.total), sum(.totals.refund),
      (.lines[] | select(.sku_id == "GIFT") | [sum(.sale.total), sum(.shipped)])]'
 }
