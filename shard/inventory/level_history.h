@@ -29,6 +29,8 @@ enum {
     LEVEL_HISTORY_KEEP_MS = 7 * 24 * 60 * 60 * 1000,
     /* A later time counts as this far ahead of log time. */
     LEVEL_HISTORY_AHEAD_MS = 10 * 60 * 1000,
+    /* How far a till's time may lag log time, because of its clock or of rounding. */
+    LEVEL_HISTORY_SKEW_MS = 60 * 1000,
 };
 
 /* In its stored form, which is several times smaller than an array. Freed with free(). */

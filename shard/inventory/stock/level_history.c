@@ -491,13 +491,27 @@ static wide opening_forgiven(const struct record *opening)
     return opening->first_ms != 0 && opening->sum < 0 ? -(wide)opening->sum : 0;
 }
 
+/* An undated receipt follows the changes so far. It precedes those that arrive later with about the same time. */
+static int64_t opening_undated_time(const struct records *records, int64_t now_ms)
+{
+    int64_t time_ms = now_ms > LEVEL_HISTORY_SKEW_MS ? now_ms - LEVEL_HISTORY_SKEW_MS : 1;
+    for (uint32_t i = 0; i < records->count; i++) {
+        const struct record *change = &records->changes[i];
+        if (change->bucket == STOCK_BUCKET_ON_HAND && change->last_ms >= time_ms &&
+            change->last_ms < now_ms) {
+            time_ms = change->last_ms + 1;
+        }
+    }
+    return time_ms;
+}
+
 int64_t level_history_forgive(struct inventory *inventory, struct level_row *level,
                               int64_t delta, int64_t occurred_ms, bool receipt)
 {
     const struct record before = occurred_ms > 0 || delta > 0
                                      ? history_opening(level->history)
                                      : (struct record){0};
-    const int64_t time_ms = history_time(inventory, occurred_ms);
+    int64_t time_ms = history_time(inventory, occurred_ms);
     struct records records;
     if (before.kind != RECORD_OPENING ? level->buckets[STOCK_BUCKET_ON_HAND] != 0
         : before.first_ms == 0        ? !receipt
@@ -508,6 +522,7 @@ int64_t level_history_forgive(struct inventory *inventory, struct level_row *lev
     if (before.kind != RECORD_OPENING && !records_unopened(&records)) {
         return 0;
     }
+    time_ms = occurred_ms > 0 ? time_ms : opening_undated_time(&records, time_ms);
     wide sum =
         before.first_ms != 0 ? before.sum : level_balance(level, STOCK_BUCKET_ON_HAND);
     for (uint32_t i = 0; receipt && i < records.count; i++) {

@@ -9,6 +9,7 @@
 
 enum {
     EXACT_CHANGES = 128, /* the manual's limit on how late a value may be */
+    SKEW_MS = 60000,
 };
 
 static const char *const bucket_names[] = {"", "on_hand", "damaged", "quality_control"};
@@ -69,6 +70,7 @@ void arrival_movement(struct trade *trade, const struct trade_call *call,
             (struct trade_fact){.call = call,
                                 .bucket = STOCK_BUCKET_ON_HAND,
                                 .receipt = puts_back,
+                                .undated = !dated,
                                 .units = movement->after[shown] - movement->before[shown],
                                 .time_ms = asked_ms > 0 ? asked_ms : movement->log_ms});
     }
@@ -101,10 +103,11 @@ static void facts_of_set(struct trade_level *level, const struct trade_call *cal
     for (unsigned bucket = 1; bucket < STOCK_BUCKET_INCOMING; bucket++) {
         if ((set->mask >> bucket & 1) != 0) {
             bool undated = set->occurred_ms == 0;
-            fact_add(level, (struct trade_fact){
-                                call, (enum stock_bucket)bucket, true, undated,
-                                set->buckets[bucket],
-                                undated ? call->value_ms : set->occurred_ms, false});
+            fact_add(level,
+                     (struct trade_fact){call, (enum stock_bucket)bucket, true, undated,
+                                         set->buckets[bucket],
+                                         undated ? call->value_ms : set->occurred_ms,
+                                         false, undated});
         }
     }
 }
@@ -117,6 +120,7 @@ static void facts_of_call(struct trade *trade, const struct trade_call *call)
         .call = call, .bucket = STOCK_BUCKET_ON_HAND, .units = call->units};
     if (command->kind == INVENTORY_STOCK_ADJUST) {
         fact.units = command->stock_adjust.delta;
+        fact.undated = command->stock_adjust.occurred_ms == 0;
         fact.receipt = fact.units > 0 &&
                        command->stock_adjust.reason != STOCK_REASON_SALE &&
                        command->stock_adjust.reason != STOCK_REASON_RETURN;
@@ -124,11 +128,13 @@ static void facts_of_call(struct trade *trade, const struct trade_call *call)
         fact_add(level, fact);
     } else if (command->kind == INVENTORY_DELIVERY_RECEIVE) {
         fact.receipt = true;
+        fact.undated = command->delivery_change.occurred_ms == 0;
         fact.time_ms = call_time(call, call->sku, command->delivery_change.occurred_ms);
         fact_add(level, fact);
     } else if (command->kind == INVENTORY_STOCK_MOVE) {
         const struct inventory_stock_move *move = &command->stock_move;
         fact.time_ms = call_time(call, call->sku, move->occurred_ms);
+        fact.undated = move->occurred_ms == 0;
         fact.bucket = move->bucket;
         fact.units = -move->quantity;
         fact_add_units(level, fact);
@@ -143,7 +149,7 @@ static void facts_of_call(struct trade *trade, const struct trade_call *call)
     } else if (command->kind == INVENTORY_COUNT_CLOSE && !command->count_close.discard) {
         fact_add(level,
                  (struct trade_fact){call, STOCK_BUCKET_ON_HAND, true, call->value_vague,
-                                     call->units, call->value_ms, false});
+                                     call->units, call->value_ms, false, false});
     }
     for (uint32_t i = 0;
          command->kind == INVENTORY_ORDER_CHANGE && i < command->order.item_count; i++) {
@@ -162,9 +168,27 @@ static bool fact_precedes(const struct trade_fact *fact, const struct trade_call
                                                        call->after_index[call->sku]));
 }
 
+/* An undated receipt counts from a minute earlier, but from after the changes that were logged before it. */
+static int64_t receipt_time(const struct trade_level *level,
+                            const struct trade_fact *receipt, unsigned sku, bool *vague)
+{
+    const uint64_t index = receipt->call->logged_index[sku];
+    int64_t time_ms = receipt->time_ms - (receipt->undated ? SKEW_MS : 0);
+    for (size_t i = 0; i < level->fact_count; i++) {
+        const struct trade_fact *fact = &level->facts[i];
+        if (fact->bucket == STOCK_BUCKET_ON_HAND && fact->units != 0 &&
+            fact->call->logged_index[sku] <= index && fact->time_ms >= time_ms &&
+            fact->time_ms < receipt->time_ms) {
+            *vague |= fact->call->logged_index[sku] == index; /* they share an entry */
+            time_ms = fact->time_ms + 1;
+        }
+    }
+    return time_ms;
+}
+
 /* A level without a value has no deficit from before its earliest receipt. */
 static int64_t level_forgiven(const struct trade_level *level,
-                              const struct trade_call *call)
+                              const struct trade_call *call, bool *vague)
 {
     int64_t opened_ms = 0, sum = 0;
     for (size_t turn = 0; turn < 2 * level->fact_count; turn++) {
@@ -174,8 +198,9 @@ static int64_t level_forgiven(const struct trade_level *level,
         }
         if (turn >= level->fact_count) {
             sum += fact->time_ms < opened_ms ? fact->units : 0;
-        } else if (fact->receipt && (opened_ms == 0 || fact->time_ms < opened_ms)) {
-            opened_ms = fact->time_ms;
+        } else if (fact->receipt) {
+            const int64_t time_ms = receipt_time(level, fact, call->sku, vague);
+            opened_ms = opened_ms == 0 || time_ms < opened_ms ? time_ms : opened_ms;
         }
     }
     return sum < 0 ? -sum : 0;
@@ -213,7 +238,7 @@ static bool level_expects(const struct trade_level *level, const struct trade_ca
         }
     }
     value.units += value.call == NULL && bucket == STOCK_BUCKET_ON_HAND
-                       ? level_forgiven(level, call)
+                       ? level_forgiven(level, call, &value.vague)
                        : 0;
     *out_units = value.units > 0 ? value.units : 0;
     return !value.vague && (value.call == NULL || changes <= EXACT_CHANGES);

@@ -174,6 +174,7 @@ struct trade_fact {
     bool vague; /* the size of a change or the time of a value is not known */
     int64_t units, time_ms;
     bool receipt;
+    bool undated;
 };
 
 struct trade_lot {
