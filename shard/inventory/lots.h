@@ -78,7 +78,10 @@ void lots_follow(struct inventory *inventory, struct level_row *level,
  * `level` may be NULL. */
 int64_t lots_included(const struct inventory *inventory, const struct level_row *level,
                       int64_t occurred_ms, int64_t delta);
-/* The same for an adjustment that a later value includes. It can also undo a guess of units set apart. */
+/* Of so many units that an order brings back before the level's earliest receipt, those that only regain their serial numbers. */
+int64_t lots_renumbered(const struct inventory *inventory, const struct level_row *level,
+                        const struct level_change *change, int64_t units);
+/* lots_included for an adjustment that a later value includes. It can also undo a guess of units set apart. */
 int64_t lots_included_adjustment(const struct inventory *inventory,
                                  const struct level_row *level, int64_t occurred_ms,
                                  int64_t delta);

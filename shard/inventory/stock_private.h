@@ -98,10 +98,10 @@ int64_t level_settle(struct inventory *inventory, struct level_row *level,
 void level_ship(const struct inventory *inventory, int64_t buckets[STOCK_BUCKET_COUNT],
                 int64_t units, int64_t occurred_ms);
 /* Records how `buckets` differ from the level's, and turns them into what the level is to show.
- * False: there was nothing to record. */
+ * False: there was nothing to record. `out_offset` gets the part of an increase of on_hand that only offsets forgiven decreases. */
 bool level_date_changes(struct inventory *inventory, struct level_row *level,
                         int64_t buckets[STOCK_BUCKET_COUNT],
-                        const struct level_change *change);
+                        const struct level_change *change, int64_t *out_offset);
 /* The same for an absolute value. False: it is superseded. */
 bool level_date_value(struct inventory *inventory, struct level_row *level,
                       enum stock_bucket bucket, int64_t occurred_ms, int64_t *value);

@@ -40,6 +40,21 @@ int64_t lots_included(const struct inventory *inventory, const struct level_row 
                                   STOCK_BUCKET_ON_HAND, level_clip(-(wide)delta));
 }
 
+int64_t lots_renumbered(const struct inventory *inventory, const struct level_row *level,
+                        const struct level_change *change, int64_t units)
+{
+    const struct lot_place *place = lot_level_place(inventory, level);
+    int64_t anonymous = 0;
+    if (place == NULL || level->sku->lots != SKU_LOTS_SERIALS ||
+        change->trace.serials.size == 0 || !order_id_given(change->hold_id)) {
+        return 0;
+    }
+    for (size_t i = 0; i < place->count; i++) {
+        anonymous += lot_anonymous(place->lots[i], STOCK_BUCKET_ON_HAND);
+    }
+    return lot_least(units, anonymous);
+}
+
 int64_t lots_included_adjustment(const struct inventory *inventory,
                                  const struct level_row *level, int64_t occurred_ms,
                                  int64_t delta)

@@ -328,11 +328,18 @@ void level_write(struct inventory *inventory, struct level_row *level,
     if (has_lots) {
         lots_widen(inventory, level, movement.after, change);
     }
+    struct level_change renumbering;
+    int64_t offset;
     /* A change of only the deficit is in the ledger too, with its reference and its lot. */
-    if (!level_date_changes(inventory, level, movement.after, change) &&
+    if (!level_date_changes(inventory, level, movement.after, change, &offset) &&
         !change->always && change->included[0] == 0 &&
         memcmp(level->buckets, movement.after, sizeof level->buckets) == 0) {
         return;
+    }
+    if (has_lots && offset > 0) {
+        renumbering = *change;
+        renumbering.included[0] = lots_renumbered(inventory, level, change, offset);
+        change = &renumbering;
     }
     level_record(inventory, level, NULL, &movement, change,
                  has_lots ? deficit - lots_deficit(level) : 0);
@@ -368,8 +375,9 @@ void level_write_pair(struct inventory *inventory, const struct level_target *fr
     memcpy(movement.to.before, to->level->buckets, sizeof movement.to.before);
     memcpy(movement.to.after, arrived, sizeof movement.to.after);
     const int64_t deficits[] = {lots_deficit(from->level), lots_deficit(to->level)};
-    (void)level_date_changes(inventory, from->level, movement.after, change);
-    (void)level_date_changes(inventory, to->level, movement.to.after, change);
+    int64_t offset;
+    (void)level_date_changes(inventory, from->level, movement.after, change, &offset);
+    (void)level_date_changes(inventory, to->level, movement.to.after, change, &offset);
     level_record(inventory, from->level, to->level, &movement, change,
                  deficits[1] - lots_deficit(to->level));
     level_remember(inventory, from->level, movement.after, change);

@@ -34,9 +34,10 @@ void level_ship(const struct inventory *inventory, int64_t buckets[STOCK_BUCKET_
 
 bool level_date_changes(struct inventory *inventory, struct level_row *level,
                         int64_t buckets[STOCK_BUCKET_COUNT],
-                        const struct level_change *change)
+                        const struct level_change *change, int64_t *out_offset)
 {
     bool any = false;
+    *out_offset = 0;
     for (enum stock_bucket i = 1; i < STOCK_BUCKET_HELD; i++) {
         if (buckets[i] == level->buckets[i] || change->values & 1u << i ||
             !state_level_2(inventory)) {
@@ -56,6 +57,7 @@ bool level_date_changes(struct inventory *inventory, struct level_row *level,
                                  change->reason != STOCK_REASON_SALE;
             effect += level_history_forgive(inventory, level, delta, change->occurred_ms,
                                             receipt);
+            *out_offset = effect < delta ? level_clip(delta - effect) : 0;
         }
         if (level_counted(inventory, level, i)) {
             (void)count_correct(inventory, level, change->occurred_ms, delta);
