@@ -61,6 +61,7 @@ struct order_details {
     bool recorded;     /* RecordOrder has stated it */
     bool valued;       /* the lines' money is stored */
     bool one_purchase; /* no edit has added units on a later day than that of the order */
+    bool per_kit;      /* level 5: its kits are shared by money_split_take_part */
     struct slice source;
     struct slice number;
     uint64_t version;
@@ -141,6 +142,8 @@ struct money_split {
     wide_money weight;
 };
 int64_t money_split_take(struct money_split *split, int64_t weight);
+/* The same, but every share except the last is a multiple of `kits`, so that only one part of a kit rounds its refund. */
+int64_t money_split_take_part(struct money_split *split, int64_t weight, int64_t kits);
 /* The weight of a kit's part: its list value or, if some part has no `list`, its units. */
 int64_t money_part_weight(int64_t units, const struct inventory_money *list);
 

@@ -176,7 +176,7 @@ static enum status completion_line(struct completion *completion, uint32_t index
 
 /* The parts without a total share what the others leave of the kit's. */
 static enum status completion_share_kit(struct order_statement *statement, uint32_t kit,
-                                        struct problem *problem)
+                                        bool per_kit, struct problem *problem)
 {
     struct stated_line *whole = &statement->lines[kit],
                        *end = statement->lines + statement->line_count;
@@ -209,8 +209,10 @@ static enum status completion_share_kit(struct order_statement *statement, uint3
         if (part->kit_role == KIT_ROLE_PART + kit && !part->priced) {
             part->priced = true;
             part->paid =
-                money_split_take(&paid, money_part_weight(part->units[STATED_QUANTITY],
-                                                          listed ? &part->list : NULL));
+                money_split_take_part(&paid,
+                                      money_part_weight(part->units[STATED_QUANTITY],
+                                                        listed ? &part->list : NULL),
+                                      per_kit ? whole->units[STATED_QUANTITY] : 1);
             part->has_refund = whole->has_refund;
             part->inherits_refund = whole->inherits_refund;
             part->refunded = money_split_take(&refund, part->paid);
@@ -253,11 +255,15 @@ enum status order_statement_complete(struct order_statement *statement,
         TRY(completion_line(&completion, i, problem));
     }
     TRY(order_statement_check(statement, problem));
+    /* A repeat of an order from before feature level 5 must give the shares that it has. */
+    const bool per_kit = statement->merges && (!completion.details.recorded ||
+                                               completion.details.reports.size > 0);
     for (uint32_t i = 0; i < statement->line_count; i++) {
         struct stated_line *line = &statement->lines[i];
         if (line->kit_role == KIT_ROLE_KIT) {
             line->location_id = slice_of(NULL, 0);
-            TRY(line->priced ? completion_share_kit(statement, i, problem) : STATUS_OK);
+            TRY(line->priced ? completion_share_kit(statement, i, per_kit, problem)
+                             : STATUS_OK);
         } else if (!line->has_refund) {
             const int64_t units = line->units[STATED_QUANTITY];
             line->refunded =

@@ -12,7 +12,8 @@ enum {
     DETAILS_END = 16,
     DETAILS_REPORTS = 32,
     DETAILS_EDITED = 64,
-    DETAILS_FLAGS = 127,
+    DETAILS_PER_KIT = 128,
+    DETAILS_FLAGS = 255,
     LINE_NAMED = 1,
     LINE_COST = 2,
     LINE_PRICED = 4,
@@ -29,14 +30,14 @@ enum {
 
 static void details_head_wire(struct wire *wire, struct order_details *details)
 {
-    unsigned flags = WIRE_FLAGS(wire, VARINT,
-                                wire_bit(details->context.size > 0, DETAILS_CONTEXT) |
-                                    wire_bit(details->reports.size > 0, DETAILS_REPORTS) |
-                                    wire_bit(details->end_ms != 0, DETAILS_END),
-                                {DETAILS_EDITED, &details->edited},
-                                {DETAILS_RECORDED, &details->recorded},
-                                {DETAILS_VALUED, &details->valued},
-                                {DETAILS_ONE_PURCHASE, &details->one_purchase});
+    unsigned flags = WIRE_FLAGS(
+        wire, VARINT,
+        wire_bit(details->context.size > 0, DETAILS_CONTEXT) |
+            wire_bit(details->reports.size > 0, DETAILS_REPORTS) |
+            wire_bit(details->end_ms != 0, DETAILS_END),
+        {DETAILS_EDITED, &details->edited}, {DETAILS_PER_KIT, &details->per_kit},
+        {DETAILS_RECORDED, &details->recorded}, {DETAILS_VALUED, &details->valued},
+        {DETAILS_ONE_PURCHASE, &details->one_purchase});
     wire_require(wire, flags <= DETAILS_FLAGS);
     if (details->recorded) {
         wire_slice(wire, &details->source);
@@ -321,6 +322,10 @@ static void details_note(struct inventory *inventory, struct hold_row *hold,
     for (uint32_t i = first; i < hold->line_count; i++) {
         const struct hold_line_row *row = &hold->lines[i];
         struct line_details *line = &details.lines[i];
+        if (message == NULL && row->kit_role == KIT_ROLE_KIT && row->granted > 1 &&
+            rule_applies(inventory, RULE_ORDER_REPORTS)) {
+            details.per_kit = changed = true;
+        }
         if (message != NULL ? row->sku->node.hash == message->sku_hash : !row->remote) {
             const struct sku_prices prices =
                 message != NULL ? (struct sku_prices){message->list_price, message->cost,

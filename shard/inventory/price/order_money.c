@@ -21,6 +21,14 @@ int64_t money_split_take(struct money_split *split, int64_t weight)
     return taken;
 }
 
+int64_t money_split_take_part(struct money_split *split, int64_t weight, int64_t kits)
+{
+    const int64_t taken = money_split_take(split, weight);
+    const int64_t odd = split->weight > 0 && kits > 0 ? taken % kits : 0;
+    split->amount += odd;
+    return taken - odd;
+}
+
 int64_t money_part_weight(int64_t units, const struct inventory_money *list)
 {
     const int64_t each = list != NULL ? level_clip(money_nanos(list) / WEIGHT_NANOS) : 1;
@@ -246,8 +254,10 @@ static void kit_share_value(const struct inventory_hold *hold,
             if (weights[i] > 0) {
                 const int64_t left =
                     price_line_kept(hold, i) - line_pieces_sum(part).units;
-                struct value_piece share = {money_share(left, piece.units, kits),
-                                            money_split_take(&split, weights[i])};
+                struct value_piece share = {
+                    money_share(left, piece.units, kits),
+                    money_split_take_part(&split, weights[i],
+                                          details->per_kit ? piece.units : 1)};
                 /* A piece without units would never be refunded. */
                 if (part->piece_count > 0 &&
                     part->pieces[part->piece_count - 1].units == 0) {
