@@ -43,7 +43,9 @@ struct order_fact {
     bool additional;  /* it happened after the counters were stated, so they exclude it */
     bool overruled;   /* by `overwrite`, so a counter's details replace its own */
     bool unsold;      /* a return that has no shipment in this order */
-    uint32_t mark;    /* scratch */
+    bool
+        on_site; /* a counter of a reporter without totals, which names its location; not stored */
+    uint32_t mark; /* scratch */
 };
 
 struct fact_list {

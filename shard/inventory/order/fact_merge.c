@@ -65,6 +65,7 @@ enum echo_fit {
     ECHO_LOCATION,
     ECHO_CONDITION,
     ECHO_ANY,
+    ECHO_SURPLUS,
     ECHO_FITS
 };
 
@@ -78,7 +79,14 @@ static int64_t echo_units(const struct sku_merge *merge, const struct order_fact
         [ECHO_LOCATION] = fact->kind == claim->kind &&
                           slice_equal(fact->location_id, claim->location_id),
         [ECHO_CONDITION] = fact->kind == claim->kind,
-        [ECHO_ANY] = true};
+        [ECHO_ANY] = true,
+        [ECHO_SURPLUS] = true};
+    /* Two sites count different units, as far as the order has room for both. */
+    const bool apart = fact->on_site && claim->on_site &&
+                       !slice_equal(fact->location_id, claim->location_id);
+    if (fit != ECHO_SERIALS && apart != (fit == ECHO_SURPLUS)) {
+        return 0;
+    }
     if (!fits[fit] ||
         (fact_is_counted(claim) ? fact->additional || MUTANT(echo_ships_twice)
                                 : !slice_equal(fact->id, claim->id))) {
@@ -120,18 +128,35 @@ static void fact_complete(struct order_fact *fact, const struct order_fact *echo
     }
 }
 
+/* The units that can ship, or come back, without exceeding the order. */
+static wide merge_room(const struct sku_merge *merge, bool returns)
+{
+    wide room = 0;
+    for (uint32_t i = 0; i < merge->line_count; i++) {
+        const int64_t *units = merge->order->lines[merge->lines[i]].units;
+        room += returns ? units[STATED_SHIPPED]
+                        : units[STATED_QUANTITY] - units[STATED_CANCELLED];
+    }
+    return room;
+}
+
 /* Adds what the counters, or the identified facts, of one reporter have beyond the facts so far. */
 static void merge_claims(const struct sku_merge *merge, struct fact_list claims,
                          struct fact_list *facts)
 {
     struct fact_list echoed = {0};
+    wide surplus = (wide)facts_units(*facts, claims.at) + facts_units(claims, claims.at) -
+                   merge_room(merge, fact_returns(claims.at));
     for (enum echo_fit fit = 0; fit < ECHO_FITS; fit++) {
         FACTS_EACH (claim, claims) {
             for (uint32_t i = 0; i < facts->count && claim->quantity > 0; i++) {
-                const int64_t units = facts->at[i].quantity > 0
-                                          ? echo_units(merge, &facts->at[i], claim, fit)
-                                          : 0;
+                int64_t units = facts->at[i].quantity > 0
+                                    ? echo_units(merge, &facts->at[i], claim, fit)
+                                    : 0;
+                units =
+                    fit == ECHO_SURPLUS ? units_min(units, level_clip(surplus)) : units;
                 if (units > 0) {
+                    surplus -= units;
                     struct order_fact fact = fact_take(
                         &facts->at[i], units, claim->trace.serials, merge->arena);
                     const struct order_fact echo =

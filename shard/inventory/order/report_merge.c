@@ -135,6 +135,8 @@ static void merging_add(struct merging *merging, const struct order_statement *r
                     ? claim.location_id
                     : report->lines[fact->line].location_id;
         }
+        claim.on_site =
+            fact_is_counted(fact) && !report->sells && claim.location_id.size > 0;
         claim.line = fact->line < report->line_count ? places[fact->line] : FACT_NO_LINE;
         claim.mark = rank;
         facts_add(&merging->claims, claim, merging->arena);
