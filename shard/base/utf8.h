@@ -52,4 +52,21 @@ static inline void utf8_repair(char *text)
     }
 }
 
+/* Whether the text is well-formed, has no NUL, and is no longer than this. */
+static inline bool check_utf8(struct slice text, size_t bytes_max)
+{
+    if (text.size > bytes_max) {
+        return false;
+    }
+    for (size_t at = 0; at < text.size;) {
+        uint32_t point;
+        size_t step = utf8_decode(slice_of(text.data + at, text.size - at), &point);
+        if (step == 0 || point == 0) {
+            return false;
+        }
+        at += step;
+    }
+    return true;
+}
+
 #endif

@@ -19,22 +19,6 @@ bool check_refuse(struct check_fault *fault, enum inventory_field field, const c
     return false;
 }
 
-bool check_utf8(struct slice text, size_t bytes_max)
-{
-    if (text.size > bytes_max) {
-        return false;
-    }
-    for (size_t at = 0; at < text.size;) {
-        uint32_t point;
-        size_t step = utf8_decode(slice_of(text.data + at, text.size - at), &point);
-        if (step == 0 || point == 0) {
-            return false;
-        }
-        at += step;
-    }
-    return true;
-}
-
 static bool check_stock(struct slice sku_id, struct slice location_id,
                         enum stock_reason reason, struct slice reference,
                         struct check_fault *fault)

@@ -3,12 +3,12 @@
 #ifndef SOUK_SHARD_INVENTORY_CHECK_PRIVATE_H
 #define SOUK_SHARD_INVENTORY_CHECK_PRIVATE_H
 
+#include "shard/base/utf8.h"
 #include "shard/inventory/inventory_private.h"
 
 /* check.c */
 bool check_refuse(struct check_fault *fault, enum inventory_field field, const char *path,
                   const char *message);
-bool check_utf8(struct slice text, size_t bytes_max);
 
 bool check_message(enum inventory_command_kind kind,
                    const struct inventory_hold_message *message,

@@ -32,12 +32,7 @@ struct slice order_reports_export(const struct inventory_hold *hold, struct aren
 
 static bool copy_text_valid(struct slice text)
 {
-    uint32_t point = 1;
-    size_t at = 0;
-    for (size_t step = 1; at < text.size && step > 0 && point != 0; at += step) {
-        step = utf8_decode(slice_of(text.data + at, text.size - at), &point);
-    }
-    return at == text.size && point != 0 && text.size <= INVENTORY_REFERENCE_BYTES_MAX;
+    return check_utf8(text, INVENTORY_REFERENCE_BYTES_MAX);
 }
 
 static bool copy_names_valid(struct slice sku_id, struct slice location_id,
