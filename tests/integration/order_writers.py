@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of order_writers.sh."""
 
+import concurrent.futures
 import itertools
 import json
 import os
 import pathlib
+import re
 import shlex
 import subprocess
 import sys
@@ -269,6 +271,64 @@ def sales_before_the_first_receipt_leave_no_deficit():
     assert (sum(stock(sku, "available")), stock(sku, "deficit")) == (1, (0, 0))
 
 
+def an_undated_first_receipt_allows_for_clock_skew():
+    def sell(number, version, units, age_s):
+        record(sku + number, version, line(sku, 3, shipped=units, location_id="a", ship_time={"seconds": int(time.time()) - age_s}))
+
+    sku = new_sku(0)
+    sell("before", 1, 3, 30)
+    receive(sku, "a", 5, occurred_time=None)
+    sell("skewed", 1, 1, 10)
+    sell("past", 1, 2, 600)
+    assert stock(sku) == (4, 0)
+    sell("before", 2, 0, 30)
+    assert stock(sku) == (4, 0)
+
+
+def a_correction_before_the_first_receipt_keeps_serials():
+    sku = new_sku(0, lot_tracking="LOT_TRACKING_SERIALS")
+    receive(sku, "a", 3, 90, serials=["p1", "p2", "p3"])
+    for version, (sent, left) in enumerate((("p9", ["p1", "p2", "p3"]), ("p2", ["p1", "p3"]), ("p3", ["p1", "p2"])), 1):
+        record(sku, version, line(sku, 1, shipped=1, serials=[sent]))
+        found = str(SHOP.ListLots(sku_id=sku, serials=True).lots)
+        assert (sorted(re.findall(r'"(p\d)"', found)), stock(sku)) == (left, (3, 0)), found
+
+
+def counters_of_two_warehouses_add_up():
+    for ordered, turns in itertools.product((1, 2), itertools.permutations(range(3))):
+        sku = new_sku(b=10)
+        reports = [("web", line(sku, ordered, location_id="a"))]
+        reports += [(name, {"sku_id": sku, "quantity": 1, "shipped": 1, "location_id": name}) for name in "ab"]
+        for reporter, stated in (reports[turn] for turn in turns):
+            record(sku, 1, stated, reporter=reporter)
+        assert sorted(stock(sku)) == [9, 11 - ordered], (ordered, turns, stock(sku))
+
+
+def a_kit_refunds_what_it_cost():
+    one, other = new_sku(100), new_sku(100)
+    souk("sku", "put", "KIT", "--kit", f"{one}:2,{other}", "--price", "10 EUR")
+    for kits, total, refund in (2, 2000, 1000), (3, 3000, 1000), (3, 1000, 334):
+        number = next(NAMES)
+        record(number, 1, line("KIT", kits, total, shipped=kits, returned=1), reporter="web")
+        assert money(number) == (total, refund)
+    single, lines = [{"sku_id": "KIT", "quantity": 1}], [{"sku_id": "KIT", "quantity": 2}]
+    hold = SHOP.CreateHold(lines=lines, quote_token=SHOP.QuotePrices(lines=lines, totals=True, for_hold=True).quote_token).hold.hold_id
+    SHOP.CommitHold(hold_id=hold)
+    assert [cents(SHOP.CancelHold(hold_id=hold, lines=single).refund) for _ in range(2)] == [1000, 1000]
+
+
+def two_undos_at_once_apply_once():
+    skus = [new_sku() for _ in range(40)]
+    load("stock", "sku_id,location_id,on_hand\n" + "".join(f"{sku},a,4\n" for sku in skus), "--undo", FOLDER / "twice.undo")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda _: souk("import", "undo", FOLDER / "twice.undo"), range(2)))
+    assert {stock(sku) for sku in skus} == {(10, 0)}
+    request = {"adjustment": {"sku_id": skus[0], "location_id": "a", "quantity": 1},
+               "etag": SHOP.GetStockLevel(sku_id=skus[0], location_id="a").level.etag}
+    PEER.AdjustStock(**request)
+    assert refusal(PEER.AdjustStock, **request) is not None and stock(skus[0]) == (11, 0)
+
+
 def an_undo_keeps_sales_and_restores_states():
     sku = new_sku(100)
     load("stock", f"sku_id,location_id,on_hand\n{sku},a,0\n", "--undo", FOLDER / "on_hand.undo")
@@ -415,5 +475,7 @@ if __name__ == "__main__":
                  an_undo_keeps_sales_and_restores_states, a_cancelled_transfer_says_what_it_loses, an_order_has_money_of_its_own,
                  prices_survive_merges_links_and_codes, an_import_asks_instead_of_guessing, shopify_orders_and_credit_notes_import,
                  lots_and_serials_agree_in_any_order, a_payment_update_keeps_an_exchange, refunds_add_up_and_surplus_units_are_free,
+                 an_undated_first_receipt_allows_for_clock_skew, a_correction_before_the_first_receipt_keeps_serials,
+                 counters_of_two_warehouses_add_up, a_kit_refunds_what_it_cost, two_undos_at_once_apply_once,
                  a_seller_names_the_channel_after_the_warehouse, a_copy_knows_who_has_reported_what):
         run(case)

@@ -101,12 +101,15 @@ static void undo_attempt(const struct undo_job *job, struct cli *cli,
                        !cli_switch(cli, "dry-run");
          i++) {
         json_t *request = json_array_get(out->request, i);
+        /* Each write expects the level that the one before has left, so two undos cannot both apply. */
+        field_copy(request, json_object_get(stored, "level"), "etag");
         (void)cli_rpc_try(cli,
                           json_object_get(request, "adjustment") != NULL
                               ? "StockService/AdjustStock"
                               : "StockService/SetStock",
                           json_incref(request), &response);
-        json_decref(response);
+        json_decref(stored);
+        stored = response;
         response = NULL;
     }
     if (json_is_object(out->request) && !cli_switch(cli, "dry-run")) {

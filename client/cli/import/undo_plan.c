@@ -131,7 +131,6 @@ static struct undo_plan undo_reverse(const struct undo_write *import, const json
         output_number(adjustment, "quantity", -taken);
         json_array_append_new(plan.request, json_pack("{s:O}", "adjustment", adjustment));
     }
-    field_copy(set, level, "etag");
     json_decref(adjustment);
     json_decref(set);
     return plan;

@@ -4,6 +4,7 @@
 #include "proto/souk/v1/stock.grpc-c.h"
 #include "server/service/call/batch.h"
 #include "server/service/call/service_private.h"
+#include "server/service/convert/check.h"
 #include "server/service/convert/intake.h"
 #include "server/service/convert/reply.h"
 
@@ -22,8 +23,8 @@ static enum status stock_intake_adjust(struct edge *edge,
     *out = (struct inventory_command){.kind = INVENTORY_STOCK_ADJUST};
     TRY(rpc_message_fault(&request->base, problem));
     TRY(EDGE_IDENTITY(edge, request, &out->identity, problem));
-    return intake_adjustment(request->adjustment, edge->arena, &out->stock_adjust,
-                             problem);
+    TRY(intake_adjustment(request->adjustment, edge->arena, &out->stock_adjust, problem));
+    return check_etag("etag", request->etag, &out->stock_adjust.etag, problem);
 }
 
 RPC_INTAKE(AdjustStock, edge_one, one)

@@ -193,7 +193,7 @@ export class Client {
   listStockLevels(request: MessageInitShape<typeof v1.ListStockLevelsRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ListStockLevelsResponse> { return this.#core.call(listStockLevels, request, options); }
   /** ListStockLevels lists the levels of one SKU or of all SKUs. */
   listStockLevelsAll(request: MessageInitShape<typeof v1.ListStockLevelsRequestSchema> = {}, options: CallOptions = {}): AsyncGenerator<v1.StockLevel, void> { return this.#core.pages(listStockLevels, request, options, (page) => page.levels); }
-  /** CheckAvailability reports, for up to 1,000 lines, whether a hold could reserve each one now and at which location. It reserves nothing. */
+  /** CheckAvailability reports, for up to 1,000 lines, whether and where a hold could reserve each. It reserves nothing. */
   checkAvailability(request: MessageInitShape<typeof v1.CheckAvailabilityRequestSchema> = {}, options: CallOptions = {}): Promise<v1.CheckAvailabilityResponse> { return this.#core.call(checkAvailability, request, options); }
   /** AdjustStock adds a signed quantity to one bucket of a level, for example for a delivery, breakage or return, and records a movement in the ledger. */
   adjustStock(request: MessageInitShape<typeof v1.AdjustStockRequestSchema> = {}, options: CallOptions = {}): Promise<v1.AdjustStockResponse> { return this.#core.call(adjustStock, request, options); }
