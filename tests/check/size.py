@@ -13,7 +13,7 @@ PARAMETERS_MAX = 6
 # Callbacks whose parameters a library dictates.
 FOREIGN_SIGNATURES = {"admin_handle": "MHD_AccessHandlerCallback of libmicrohttpd",
                       "http_server_handle": "MHD_AccessHandlerCallback of libmicrohttpd"}
-KINDS = (".c", ".h", ".cc", ".py", ".sh", ".cmake", "CMakeLists.txt")
+KINDS = (".c", ".h", ".cc", ".py", ".sh", ".proto", ".cmake", "CMakeLists.txt")
 
 
 def parameter_count(signature):
