@@ -74,6 +74,10 @@ target_compile_options(souk_warnings INTERFACE
   # clang reports the casts in protobuf-c's __INIT macros wherever they are used.
   $<$<C_COMPILER_ID:GNU>:-Wcast-qual>
   $<$<BOOL:${SOUK_WERROR}>:-Werror>)
+# Warnings take a fifth of a sanitizer build's time, and the other builds show them.
+if(SOUK_SANITIZE)
+  set_property(TARGET souk_warnings PROPERTY INTERFACE_COMPILE_OPTIONS "")
+endif()
 
 # souk_library(NAME SOURCES ... [PUBLIC ...] [PRIVATE ...]): one folder, one library.
 function(souk_library name)

@@ -14,6 +14,8 @@ import tools
 
 CONFIG = common.TOP / ".clang-tidy"
 CACHE = tools.BUILD_ROOT / "tools" / "clang-tidy-cache"
+# A build in batches hides a missing #include.
+WARNINGS = ["-Wno-everything", "-Wreserved-identifier", "-Werror=implicit-function-declaration"]
 FINDING = re.compile(r"^(\S+?):(\d+):\d+: (warning|error): (.*)$", re.MULTILINE)
 GENERATED_HEADER = re.compile(r"^([^/\s]\S*\.(?:pb|grpc)-c\.h):", re.MULTILINE)
 
@@ -67,7 +69,7 @@ def inspect(program, root, flags, path):
         return set(), [(path, f"{path}: {listed.stderr.strip()}")]
     inputs = [root / name for name in shlex.split(listed.stdout.replace("\\\n", " "))[1:]]
     command = [program, f"--config-file={CONFIG}", "--header-filter=.*", "--quiet", path, "--",
-               "-w", *flags]
+               *WARNINGS, *flags]
     key = json.dumps([command, [digest(file) for file in [CONFIG, *inputs]]])
     cached = CACHE / hashlib.sha256(key.encode()).hexdigest()
     included = {os.path.relpath(file, root) for file in inputs}
