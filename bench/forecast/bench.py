@@ -24,6 +24,7 @@ ROUNDS = 1
 HORIZON = 12
 STOCK = 1_000_000
 LIMIT_S = 600
+SMOKE_TRIALS = 500  # in a run of one second; all 13,000 take several minutes
 
 
 def data_path(context: Context, *names: str) -> pathlib.Path:
@@ -78,6 +79,8 @@ def load(context: Context, node: str, histories: dict[str, list[int]]) -> Callab
 
 def service_cases(context: Context) -> list[Case]:
     trials = service_level.read_trials(data_path(context, "online_retail", "online_retail.csv.xz"))
+    if context.seconds < 2:
+        trials = dict(list(trials.items())[:SMOKE_TRIALS])
     forecast = load(context, "retail", {name: trial.history for name, trial in trials.items()})
 
     def case(lead_days: int, level: float) -> Case:
