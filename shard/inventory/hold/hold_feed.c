@@ -222,7 +222,10 @@ void hold_tell(struct inventory *inventory, const struct hold_row *hold,
     /* For order_archive.c. A cancelled order may have ended before, with a shipment undone since. */
     bool cancelled = (kind == HOLD_EVENT_CANCELLED && state_level_3(inventory)) ||
                      kind == HOLD_EVENT_RECORDED;
-    if ((shipped || sold || cancelled) && hold->end_ms != 0) {
+    /* A credit note is fulfilled without a shipment. */
+    const bool fulfilled = hold->state == HOLD_STATE_FULFILLED &&
+                           rule_applies(inventory, RULE_ORDER_REPORTS);
+    if ((shipped || sold || cancelled || fulfilled) && hold->end_ms != 0) {
         ledger_index_add(inventory, ledger_term_of_order(inventory, hold->id));
     }
     if (state_level_4(inventory) ? order_state_ended(hold->state)

@@ -177,6 +177,7 @@ static int64_t receipt_time(const struct trade_level *level,
     for (size_t i = 0; i < level->fact_count; i++) {
         const struct trade_fact *fact = &level->facts[i];
         if (fact->bucket == STOCK_BUCKET_ON_HAND && fact->units != 0 &&
+            fact->call->logged_index[sku] != 0 &&
             fact->call->logged_index[sku] <= index && fact->time_ms >= time_ms &&
             fact->time_ms < receipt->time_ms) {
             *vague |= fact->call->logged_index[sku] == index; /* they share an entry */

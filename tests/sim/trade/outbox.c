@@ -315,6 +315,10 @@ static void books_add_order(struct trade *trade, const struct outbox_order *orde
     books->paid = books->refunded = 0;
     outbox_expect(order, books);
     if (found->hold_count == 0) {
+        if (order->id.unique != 0 && trade->world->variant.ledger_retention_ms == 0) {
+            world_violation(trade->world, "recorded", "order %llu is missing",
+                            (unsigned long long)order->number);
+        }
         return;
     }
     order_details_of(found->holds, &trade->arena, &details);
