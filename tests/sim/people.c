@@ -129,14 +129,21 @@ void people_observe(struct sim_world *world, const struct sim_operation *operati
         bool inherits = replaced != NULL && buyer_of(operation->request) == PEOPLE_NOBODY;
         unsigned buyer = inherits ? replaced->buyer : buyer_of(operation->request);
         bool may_have_merged = inherits && replaced->may_have_merged;
+        uint32_t refused_buyers = inherits ? replaced->refused_buyers : 0;
         memory_reserve((void **)&people->orders, &people->capacity, people->count + 1,
                        sizeof *people->orders);
         people->orders[people->count++] =
             (struct people_order){.id = result->hold,
                                   .buyer = buyer,
                                   .may_have_merged = may_have_merged,
+                                  .refused_buyers = refused_buyers,
                                   .priced = is_priced(world, operation),
                                   .sku = operation->lines[0].sku};
+    } else if (commits(operation) && result != NULL &&
+               result->status == STATUS_INSUFFICIENT_STOCK) {
+        struct people_order *order = order_find(people, operation->hold);
+        ASSERT(order != NULL);
+        order->refused_buyers |= 1U << people_commit_buyer(operation->hold);
     } else if (operation->kind == SIM_MULTI_MERGE || (done && commits(operation))) {
         struct people_order *order = order_find(people, operation->hold);
         ASSERT(order != NULL);

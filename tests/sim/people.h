@@ -34,6 +34,8 @@ struct people_order {
     unsigned sku;
     bool committed; /* a client was told so */
     bool may_have_merged;
+    uint32_t
+        refused_buyers; /* a bit for each person whose commit, also of a replaced hold, lacked stock */
 };
 
 struct sim_people {

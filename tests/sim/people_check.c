@@ -209,6 +209,11 @@ static bool buyer_is_right(const struct people_order *order, struct hash128 acto
     unsigned at_commit = people_commit_buyer(order->id);
     bool named_first =
         order->buyer != PEOPLE_NOBODY && persona_same(actor, people_actor(order->buyer));
+    /* A commit names its buyer before it asks the other shards for their stock. */
+    for (unsigned person = 0; person < PEOPLE; person++) {
+        named_first |= (order->refused_buyers >> person & 1) != 0 &&
+                       persona_same(actor, people_actor(person));
+    }
     if (at_commit != PEOPLE_NOBODY && persona_same(actor, people_actor(at_commit))) {
         return true;
     }
