@@ -55,7 +55,6 @@ for profile in calm crash net disk scale split; do
     seeds "profile_$profile" 8 --profile $profile
 done
 last_report_has profile_split_commits_splits '^[1-9][0-9]* splits of'
-report a_credit_note_is_read_from_the_ledger --profile split --seeds 1798782554000071-1798782554000071 --no-shrink
 seeds readers 2 --profile readers --nodes 6
 seeds one_node_alone 8 --profile all --nodes 1
 seeds five_nodes 8 --profile all --nodes 5

@@ -129,6 +129,26 @@ RECORD_TEST(an_old_version_is_ignored_after_the_order_has_left_memory)
     EXPECT_LEVEL("A@L1", "8/0/0");
 }
 
+SHOP_CASE(order_record, FEATURE_LEVEL_5, a_credit_note_changes_after_it_has_left_memory)
+{
+    shop_set(shop, "A@L1", 9);
+    for (uint64_t version = 1; version <= 2; version++) {
+        struct order_statement note = shop_statement(shop, "C1", version, "");
+        struct order_fact fact = {FACT_SELLABLE,
+                                  .id = S("return"),
+                                  .sku_id = S(shop->skus[0]),
+                                  .location_id = S("L1"),
+                                  .quantity = (int64_t)version,
+                                  .time_ms = note.update_ms,
+                                  .line = FACT_NO_LINE};
+        note.merges = true;
+        note.facts = (struct fact_list){&fact, 1, 1};
+        EXPECT_OK(shop_record_as(shop, note, NO_HOLD));
+        forget_everything(shop);
+    }
+    EXPECT_LEVEL("A@L1", "11/0/0");
+}
+
 RECORD_TEST(the_shard_of_an_adopted_hold_knows_it_after_its_ledger)
 {
     struct inventory_command tick;
