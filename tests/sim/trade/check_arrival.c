@@ -168,6 +168,16 @@ static bool fact_precedes(const struct trade_fact *fact, const struct trade_call
                                                        call->after_index[call->sku]));
 }
 
+/* Such a move leaves on_hand as it is. */
+static bool call_moves_in_place(const struct trade_call *call)
+{
+    const struct inventory_stock_move *move = &call->command.stock_move;
+    return call->command.kind == INVENTORY_STOCK_MOVE &&
+           trade_location(move->to_location_id) == call->location &&
+           move->bucket != STOCK_BUCKET_INCOMING &&
+           move->to_bucket != STOCK_BUCKET_INCOMING;
+}
+
 /* An undated receipt counts from a minute earlier, but from after the changes that were logged before it. */
 static int64_t receipt_time(const struct trade_level *level,
                             const struct trade_fact *receipt, unsigned sku, bool *vague)
@@ -177,7 +187,7 @@ static int64_t receipt_time(const struct trade_level *level,
     for (size_t i = 0; i < level->fact_count; i++) {
         const struct trade_fact *fact = &level->facts[i];
         if (fact->bucket == STOCK_BUCKET_ON_HAND && fact->units != 0 &&
-            fact->call->logged_index[sku] != 0 &&
+            !call_moves_in_place(fact->call) && fact->call->logged_index[sku] != 0 &&
             fact->call->logged_index[sku] <= index && fact->time_ms >= time_ms &&
             fact->time_ms < receipt->time_ms) {
             *vague |= fact->call->logged_index[sku] == index; /* they share an entry */
