@@ -11,6 +11,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
+#include "tests/sim/conduct.h"
 #include "tests/sim/trade/trade.h"
 #include "tests/sim/world.h"
 
@@ -75,6 +76,19 @@ void sim_rpc_free(struct sim_rpc *rpc)
     protobuf_c_message_free_unpacked(rpc->response, NULL);
     arena_close(&rpc->arena);
     free(rpc);
+}
+
+void node_rpc_redirect(struct node_call *call)
+{
+    struct sim_node *node = call->node;
+    struct shard_call *base = &call->call;
+    if (base->status != STATUS_EPOCH_CHANGED || base->travel.sent_to != 0 ||
+        host_replica(node->host, base->shard_id) != NULL ||
+        !shard_map_names(node->split.map, base->shard_id)) {
+        return;
+    }
+    base->status = STATUS_NOT_LEADER;
+    base->leader_node_id = conduct_holder(node, base->shard_id);
 }
 
 void node_rpc_answered(struct node_call *call)

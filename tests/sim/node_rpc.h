@@ -21,6 +21,8 @@ const struct problem *sim_rpc_result(struct sim_rpc *rpc,
 void sim_rpc_free(struct sim_rpc *rpc);
 
 void node_rpc_answered(struct node_call *call);
+/* As loop_travel_lacks: a node without a replica of the shard asks one of its members. */
+void node_rpc_redirect(struct node_call *call);
 void node_rpc_timer(struct sim_rpc *rpc);
 
 #endif

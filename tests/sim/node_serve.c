@@ -218,6 +218,9 @@ void node_call_ended(struct node_call *call)
 {
     struct sim_node *node = call->node;
     const struct shard_call *base = &call->call;
+    if (call->request.kind == SIM_REQUEST_RPC) {
+        node_rpc_redirect(call);
+    }
     if (call->request.routed && node_travel(call)) {
         return;
     }
