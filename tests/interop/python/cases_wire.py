@@ -174,11 +174,9 @@ def test_case_41_ten_thousand_connections_that_say_nothing_and_leave_do_no_harm(
         sku_id, before = server.sku("a", 5), files()
         crowd = [socket.create_connection(("127.0.0.1", server.ports["client"]),
                                           timeout=CALL_SECONDS) for _ in range(count)]
-        # A connection is made before the server accepts it.
-        deadline = time.monotonic() + CALL_SECONDS
-        while files() < before + count - 10:
-            assert time.monotonic() < deadline, f"only {files()} files are open"
-            time.sleep(0.05)
+        # The server's settings show that it has accepted a connection. It drops a silent one after 10 s.
+        for peer in crowd:
+            assert peer.recv(1), "a connection was closed without the server's settings"
         same(server.level(sku_id).on_hand, 5)
         for peer in crowd:
             peer.close()
