@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "shard/inventory/order_details.h"
+#include "shard/inventory/order_reports.h"
 #include "shard/inventory/state/rows.h"
 
 struct inventory_rewind {
@@ -152,6 +154,55 @@ static enum status rewind_shard(struct inventory_rewind *rewind, struct slice va
 
 /* --- Holds ----------------------------------------------------------------------------- */
 
+static void rewind_facts(const struct inventory_rewind *rewind, struct fact_list facts)
+{
+    FACTS_EACH (fact, facts) {
+        rewind_time(rewind, &fact->time_ms);
+    }
+}
+
+static void rewind_statement(const struct inventory_rewind *rewind,
+                             struct order_statement *statement)
+{
+    rewind_time(rewind, &statement->order_ms);
+    rewind_time(rewind, &statement->update_ms);
+    rewind_time(rewind, &statement->end_ms);
+    rewind_facts(rewind, statement->facts);
+    for (uint32_t i = 0; i < statement->line_count; i++) {
+        rewind_time(rewind, &statement->lines[i].ship_ms);
+        rewind_time(rewind, &statement->lines[i].return_ms);
+    }
+}
+
+/* Replaces `bytes` with a copy in the row's arena. */
+static enum status rewind_details(struct inventory_rewind *rewind, struct slice *bytes,
+                                  uint32_t line_count)
+{
+    struct order_details details;
+    struct order_reports reports;
+    if (bytes->size == 0) {
+        return STATUS_OK;
+    }
+    if (!order_details_load(*bytes, line_count, &rewind->arena, &details) ||
+        !order_reports_decode(details.reports, &rewind->arena, &reports)) {
+        return STATUS_CHECKSUM;
+    }
+    rewind_time(rewind, &details.end_ms);
+    for (uint32_t i = 0; i < details.line_count; i++) {
+        rewind_time(rewind, &details.lines[i].ship_ms);
+        rewind_time(rewind, &details.lines[i].return_ms);
+    }
+    for (uint32_t i = 0; i < reports.count; i++) {
+        rewind_statement(rewind, &reports.at[i]);
+    }
+    rewind_facts(rewind, reports.applied);
+    if (details.reports.size > 0) {
+        details.reports = order_reports_pack(&reports, &rewind->arena);
+    }
+    *bytes = order_details_pack(&details, &rewind->arena);
+    return STATUS_OK;
+}
+
 static enum status rewind_hold(struct inventory_rewind *rewind,
                                const struct key_state *key, struct slice value)
 {
@@ -172,9 +223,14 @@ static enum status rewind_hold(struct inventory_rewind *rewind,
     if (hold->step != NULL) {
         rewind_time(rewind, &hold->step->due_ms);
     }
-    flush_hold_stored(hold, &rewind->value);
+    struct slice details = hold->details;
+    const enum status status = rewind_details(rewind, &details, hold->line_count);
+    if (status == STATUS_OK) {
+        state_hold_replace(rewind->scratch, &hold->details, details);
+        flush_hold_stored(hold, &rewind->value);
+    }
     state_hold_forget(rewind->scratch, hold);
-    return STATUS_OK;
+    return status;
 }
 
 /* As rows_part_encode, which needs the part's levels. */
@@ -242,6 +298,7 @@ static enum status rewind_hold_events(struct inventory_rewind *rewind,
         if (event.hold.state == HOLD_STATE_EXPIRED) {
             rewind_time(rewind, &event.hold.expire_ms);
         }
+        TRY(rewind_details(rewind, &event.hold.details, event.hold.line_count));
         hold_event_encode(&rewind->value, &event.hold, event.kind);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
