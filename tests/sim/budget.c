@@ -16,14 +16,13 @@ enum {
 /*
  * Forgetful runs backdate their requests, but a split dates the parts of a hold by the log. Such
  * a key keeps all later ones for ten minutes. So where shards split, the allowance stays a little
- * above what is used: keys leave as early as they can, and no write is refused.
- */
+ * above what is used: keys leave as early as they can, and few writes are refused. That ends with the faults. */
 static uint64_t budget_request_bytes(const struct sim_world *world,
                                      const struct replica *replica)
 {
     uint64_t least = (uint64_t)world->variant.request_memory_bytes / 4;
     struct replica_status status;
-    if (!lineage_splits(world) || least == 0) {
+    if (!lineage_splits(world) || least == 0 || world->phase > SIM_PHASE_FAULTS) {
         return (uint64_t)world->settings.request_id_memory_max_bytes;
     }
     replica_status(replica, &status);
