@@ -57,6 +57,7 @@ unhealthy "NO_RESPONSE" souk_at 1 cluster scrub
 rm -r "$folder/node3"
 node_up 3 --join "$(peer_address 1)"
 await "the node to be replaced" 90 souk_at 1 status
+await_settled 1 "1, 2, 4"
 await "a clean scrub" 30 souk_at 1 cluster scrub
 verified 1 1 2 3 4
 echo "ok - the remedy repairs it"
