@@ -62,7 +62,7 @@ does stock adjust JAM a +1 --lot Strawberry-Harvest-7
 orders una JAM
 does hold fulfil "$order"
 lists una hold buyers --lot STRAWBERRY-HARVEST-7
-[[ $said =~ warning ]] || fail "a name with too many spellings gets no warning: $said"
+[[ ! $said =~ warning ]] || fail "a long name gets a warning: $said"
 
 does sku put PHONE --lot-tracking serials
 does stock adjust PHONE a +3 --serials s1,s2,s3
