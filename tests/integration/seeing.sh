@@ -8,6 +8,7 @@
 . "$(dirname "$0")/cluster.bash"
 cluster_begin "$1"
 cluster_form
+await "every node to be ready" 20 cluster_is 2 "all(k['reason'] != 'NOT_READY' for k in c.get('conditions', []))"
 counted() { # NODE METRIC
   souk_at "$1" node "$1" | awk -v name="$2" '$1 == name { print $2 }'
 }
