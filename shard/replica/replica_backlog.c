@@ -14,6 +14,16 @@ enum {
     BACKLOG_FINISH_PERCENT = 70,
 };
 
+static uint64_t backlog_timeout_us(const struct settings *settings, uint64_t percent)
+{
+    return (uint64_t)settings->forward_timeout_ms * 1000 * percent / 100;
+}
+
+uint64_t replica_backlog_wait_us(const struct settings *settings)
+{
+    return backlog_timeout_us(settings, BACKLOG_REFUSE_PERCENT);
+}
+
 void replica_narrow_feeds(struct replica *replica, size_t window_bytes)
 {
     replica->backlog.narrow_bytes = window_bytes;
@@ -92,9 +102,8 @@ static bool backlog_waited(const struct replica *replica,
                            const struct replica_proposal *proposal, struct moment now,
                            uint64_t percent)
 {
-    const uint64_t timeout_us =
-        (uint64_t)replica->options.settings->forward_timeout_ms * 1000;
-    return now.monotonic_us >= proposal->arrived_us + timeout_us * percent / 100;
+    return now.monotonic_us >=
+           proposal->arrived_us + backlog_timeout_us(replica->options.settings, percent);
 }
 
 static void backlog_refuse(struct replica *replica, struct replica_proposal *proposal,

@@ -20,6 +20,9 @@ struct replica_backlog {
     bool in_pieces; /* a proposal has left the list with only some of its commands */
 };
 
+/* How long a proposal may wait to begin. */
+uint64_t replica_backlog_wait_us(const struct settings *settings);
+
 /* For the host: the narrow window, or 0 for the wide one. */
 void replica_narrow_feeds(struct replica *replica, size_t window_bytes);
 bool replica_has_feeds(const struct replica *replica);

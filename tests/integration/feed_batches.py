@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The cases of feed_batches.sh."""
+import time
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
-from nodes import given, lines, refusal, run
+from nodes import frozen, given, lead_all, lines, once, refusal, run
 
 NODES = given()
 BATCH = 1000
@@ -61,7 +63,25 @@ def a_change_of_leader_loses_and_repeats_nothing():
     stream.outgoing.put(None)
 
 
+def batches_outlast_a_slow_commit():
+    """No client resends the refused items of a batch by itself, so the node does."""
+    lead_all(NODES[0], 1)
+    sku, stream = begin(NODES[0])
+    stream.outgoing.put(None)
+
+    def adjust():
+        return NODES[0].BatchAdjustStock(requests=[
+            dict(once(), adjustment={"sku_id": sku, "location_id": "a", "quantity": 1}) for _ in range(50)])
+
+    with ThreadPoolExecutor() as pool, frozen(*NODES[1:]):
+        calls = [pool.submit(adjust) for _ in range(3)]
+        time.sleep(1.5)  # more than half of forward_timeout_ms, and less than an election
+    assert {each.status.reason for call in calls for each in call.result().results} == {""}
+    assert fed(sku) == 150
+
+
 NODES[0].UpsertLocation(location={"location_id": "a", "name": "a"})
 run(failures_of_all_pieces_are_reported)
 run(nothing_is_applied_after_a_stop)
 run(a_change_of_leader_loses_and_repeats_nothing)
+run(batches_outlast_a_slow_commit)

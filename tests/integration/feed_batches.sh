@@ -9,7 +9,7 @@
 # shellcheck source=python.bash
 . "$(dirname "$0")/python.bash"
 cluster_begin "$1"
-node_settings="--sku-shards 1"
+node_settings="--sku-shards 1 --raft-tick-ms 200"
 settled=${settled/== 6/== 3}
 cluster_form
 python_with feed_batches.py 1 2 3

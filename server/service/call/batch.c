@@ -3,6 +3,7 @@
 
 #include "server/service/call/service_private.h"
 #include "shard/inventory/outcome.h"
+#include "shard/replica/replica_backlog.h"
 
 enum status batch_begin(struct batch **out_batch, struct edge_many *many, size_t count,
                         struct problem *problem)
@@ -43,10 +44,26 @@ void batch_refuse(struct batch *batch, uint32_t place, const struct problem *pro
     item->status = problem->status;
 }
 
+/* A leader refuses a part that has waited behind other feeds (replica_backlog.h). Clients do not
+ * retry single items, so the part waits again while its deadline allows. A full queue refuses at once. */
+static bool batch_waits_again(const struct shard_request *part)
+{
+    uint64_t *sent_us = part->user;
+    const uint64_t now_us = service_now().monotonic_us;
+    const uint64_t wait_us = replica_backlog_wait_us(part->edge->service->settings);
+    const bool waited = now_us - *sent_us >= wait_us;
+    *sent_us = now_us;
+    return part->call.status == STATUS_OVERLOADED && part->call.decided_count == 0 &&
+           waited && now_us + 2 * wait_us < part->deadline_us;
+}
+
 static enum status batch_fill(struct shard_request *part, void *user)
 {
     const struct batch *batch = user;
+    const uint64_t now_us = service_now().monotonic_us;
     struct slice *commands = shard_request_commands(part, part->item_count);
+    part->user = arena_copy(part->arena, &now_us, sizeof now_us);
+    part->repeat = batch_waits_again;
     for (uint32_t i = 0; i < part->item_count; i++) {
         commands[i] = batch->commands[part->items[i]];
     }
