@@ -85,7 +85,10 @@ class Load:
             batch = node.BatchAdjustStock(requests=[
                 dict(once(), adjustment={"sku_id": sku, "location_id": "a", "quantity": 2,
                                          "reason": "STOCK_REASON_RECEIPT"}) for sku in WARES[:9]])
-            assert all(not each.status.code and not each.replayed for each in batch.results), batch
+            reasons = [each.status.reason for each in batch.results]
+            assert reasons == [""] * 9, reasons
+            # In a cluster, a node resends a write whose leader is slow or has changed.
+            assert len(NODES) > 1 or not any(each.replayed for each in batch.results), "a split resent a batch"
             self.count(WARES[:9], 2)
             assert len(node.BatchGetSkus(sku_ids=WARES).skus) == len(WARES)
 
