@@ -209,6 +209,7 @@ int main(int argc, char **argv)
         return EXIT_SUCCESS;
     }
     node_setup_log(&settings);
+    node_setup_resolver(&settings);
     assert_invariants = ADDRESS_SANITIZER && getenv("SOUK_TEST_INVARIANTS") != NULL;
 #ifdef SOUK_MUTANTS
     if (!main_pick_mutant()) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "bench/load/load.h"
+#include "proto/rpc/rpc_resolver.h"
 
 static void print_latency(const struct histogram *latency, bool open)
 {
@@ -143,6 +144,7 @@ int main(int argc, char **argv)
                                  .key = getenv("SOUK_TLS_KEY")};
     client.tls = tls.authority != NULL && tls.authority[0] != '\0' ? &tls : NULL;
     client.addresses = load.options.address;
+    rpc_resolver_choose(client.addresses != NULL ? client.addresses : "");
     client.deadline_ms = load.options.deadline_ms;
     client.channels_per_address = load.options.channels;
     client.workers = load.options.workers;

@@ -9,6 +9,7 @@
 
 #include "client/cli/core/cli.h"
 #include "client/cli/core/help.h"
+#include "client/lib/world.h"
 
 enum {
     MAIN_MESSAGE_BYTES = 512,
@@ -53,6 +54,7 @@ static bool main_globals(struct cli *cli)
     const char *address = main_option(cli, "address", "SOUK_ADDRESS");
     struct timespec now;
     cli->address = address != NULL ? address : "127.0.0.1:7400";
+    world_rpc_choose_resolver(cli->address);
     cli->tls = (struct souk_tls){
         .authority = main_option(cli, "tls-authority", "SOUK_TLS_AUTHORITY"),
         .certificate = main_option(cli, "tls-certificate", "SOUK_TLS_CERTIFICATE"),

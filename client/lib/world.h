@@ -79,6 +79,9 @@ struct world_rpc_options {
     struct rpc_tls *tls; /* becomes the world's; NULL: plain text */
 };
 
+/* For programs only, before their first thread; see rpc_resolver_choose. */
+void world_rpc_choose_resolver(const char *addresses);
+
 /* The real one. Never NULL. */
 struct world *world_rpc_new(const struct world_rpc_options *options);
 

@@ -7,6 +7,7 @@
 #include "client/lib/timer.h"
 #include "client/lib/world.h"
 #include "proto/rpc/rpc_client_call.h"
+#include "proto/rpc/rpc_resolver.h"
 #include "shard/base/assert.h"
 #include "shard/base/list.h"
 #include "shard/base/memory.h"
@@ -202,6 +203,11 @@ static const struct world_operations world_rpc_operations = {
     .channel = world_rpc_channel,
     .is_callback_thread = world_rpc_is_callback_thread,
 };
+
+void world_rpc_choose_resolver(const char *addresses)
+{
+    rpc_resolver_choose(addresses);
+}
 
 struct world *world_rpc_new(const struct world_rpc_options *options)
 {

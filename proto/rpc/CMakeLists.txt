@@ -4,7 +4,7 @@ souk_library(souk_rpc
   SOURCES rpc_burst.c rpc_bytes.c rpc_call.c rpc_client.c rpc_client_call.c
           rpc_client_stream.c rpc_gate.c rpc_guard.c rpc_health.c rpc_inlet.c rpc_memory.c rpc_message.c rpc_metrics.c rpc_reflection.c rpc_server.c
           rpc_server_stream.c rpc_socket.c rpc_status.c rpc_stream.c rpc_stream_frequent.c
-          rpc_tls.c rpc_worker.c
+          rpc_resolver.c rpc_tls.c rpc_worker.c
           $<TARGET_OBJECTS:souk_standard_stubs>
   PUBLIC souk_base souk_proto PkgConfig::PROTOBUF_C
   PRIVATE souk_decode souk_pack gRPC::grpc OpenSSL::SSL OpenSSL::Crypto ZLIB::ZLIB ${CMAKE_DL_LIBS})

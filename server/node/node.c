@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/node/node.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "proto/rpc/rpc_resolver.h"
 #include "proto/rpc/rpc_server.h"
 #include "server/access/access.h"
 #include "server/access/key_cache.h"
@@ -49,6 +51,14 @@ void node_setup_log(const struct settings *settings)
     options.format =
         strcmp(settings->log_format, "json") == 0 ? LOG_FORMAT_JSON : LOG_FORMAT_LOGFMT;
     log_setup(&options);
+}
+
+void node_setup_resolver(const struct settings *settings)
+{
+    char addresses[sizeof settings->join + sizeof settings->peer_advertise];
+    (void)snprintf(addresses, sizeof addresses, "%s,%s", settings->join,
+                   settings->peer_advertise);
+    rpc_resolver_choose(addresses);
 }
 
 static enum status node_run(struct node *node, struct problem *problem)

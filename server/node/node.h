@@ -23,6 +23,8 @@ struct node;
 
 /* Where log lines go and which; before anything else. */
 void node_setup_log(const struct settings *settings);
+/* Chooses how host names are resolved; before any thread starts. */
+void node_setup_resolver(const struct settings *settings);
 /* The settings are copied. On failure nothing runs, and the problem says what to do. */
 MUST_USE enum status node_start(const struct settings *settings, struct problem *problem,
                                 struct node **out_node);

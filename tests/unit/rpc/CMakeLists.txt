@@ -11,3 +11,4 @@ souk_test(test_rpc
           test_rpc_lifetime.c test_rpc_memory.c test_rpc_server.c test_rpc_status.c test_rpc_stream.c
   LINKS souk_echo_service)
 souk_test(test_rpc_tls SOURCES echo_world.c test_rpc_tls.c LINKS souk_echo_service souk_cli OpenSSL::Crypto)
+souk_test(test_rpc_resolver SOURCES test_rpc_resolver.c LINKS souk_rpc)
