@@ -15,6 +15,7 @@
 #include "server/node/config.h"
 #include "server/node/crash_log.h"
 #include "server/node/node.h"
+#include "server/node/permissions.h"
 #include "server/restore/restore.h"
 #include "server/runtime/system_clock.h"
 #include "shard/base/assert.h"
@@ -158,7 +159,7 @@ static bool main_restore(const struct settings *settings,
                                             .accept_missing_shards =
                                                 flags->accept_missing_shards,
                                             .rewind_time = flags->rewind_time != NULL};
-    struct problem problem;
+    struct problem problem = {0};
     struct applying crashes[CRASH_LOG_ENTRIES_MAX];
     enum status status;
     crash_log_watch(NULL);
@@ -189,8 +190,11 @@ static bool main_restore(const struct settings *settings,
                                                  options.rewind_time, &problem);
     }
     if (status != STATUS_OK) {
+        permissions_explain(settings->dir, status, &problem);
         fprintf(stderr, "soukd: cannot %s: %s\n", flags->recover ? "recover" : "restore",
                 problem.message);
+    } else if (flags->recover_to == NULL) {
+        permissions_warn_of_owner(settings->dir);
     }
     return status == STATUS_OK && setenv(MAIN_RESTORED_VARIABLE, "1", 1) == 0;
 }

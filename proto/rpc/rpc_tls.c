@@ -50,8 +50,12 @@ static enum status tls_open(const char *path, FILE **out_file, struct problem *p
 {
     *out_file = fopen(path, "re");
     if (*out_file == NULL) {
-        return problem_set(problem, STATUS_NOT_FOUND, "tls", "%.200s cannot be read: %s",
-                           path, strerror(errno));
+        return problem_set(
+            problem, STATUS_NOT_FOUND, "tls", "%.200s cannot be read: %s%s", path,
+            strerror(errno),
+            errno == EACCES
+                ? "; let this user read it, with chgrp and chmod g+r, or run as its owner"
+                : "");
     }
     return STATUS_OK;
 }

@@ -34,8 +34,9 @@ enum status audit_check(const char *path, struct problem *problem)
     int fd = audit_open(path);
     if (fd < 0) {
         return problem_set(problem, STATUS_IO, "audit_log",
-                           "the audit log %.150s cannot be written: %s", path,
-                           strerror(errno));
+                           "the audit log %.150s cannot be written: %s; set audit_log to "
+                           "a file that the node's user may write",
+                           path, strerror(errno));
     }
     close(fd);
     return STATUS_OK;

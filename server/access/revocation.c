@@ -45,9 +45,11 @@ static enum status revocation_load(struct revocation *revocation, struct problem
         revocation->seen.st_size +=
             revocation->seen.st_ino != 0; /* if it exists, retry */
         return problem_set(
-            problem, STATUS_NOT_FOUND, "tls_client_crl",
-            "%.150s cannot be read: %s; souk cert revoke DIR creates a list",
-            revocation->path, strerror(errno));
+            problem, STATUS_NOT_FOUND, "tls_client_crl", "%.150s cannot be read: %s; %s",
+            revocation->path, strerror(errno),
+            errno == EACCES
+                ? "let the node's user read it, with chmod a+r"
+                : "copy the CA's revoked.pem there; souk cert revoke DIR creates a list");
     }
     STACK_OF(X509_CRL) *lists = sk_X509_CRL_new_null();
     uint64_t count = 0;

@@ -27,6 +27,7 @@
 #include "server/node/liveness.h"
 #include "server/node/memory_budget.h"
 #include "server/node/node_private.h"
+#include "server/node/permissions.h"
 #include "server/node/ports.h"
 #include "server/node/splitter.h"
 #include "server/node/thread_counts.h"
@@ -101,8 +102,10 @@ enum status node_start(const struct settings *settings, struct problem *problem,
     config_bracket_addresses(&node->settings);
     node->health = health_new();
     made = access(settings->dir, F_OK) != 0;
+    *problem = (struct problem){0};
     status = node_run(node, problem);
     if (status != STATUS_OK) {
+        permissions_explain(settings->dir, status, problem);
         bool joined = node->cluster != NULL && cluster_has_joined(node->cluster);
         bool fresh = node->folder != NULL && folder_is_fresh(node->folder) && !joined;
         node_stop(node);

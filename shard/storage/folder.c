@@ -115,6 +115,17 @@ static enum status folder_problem(struct problem *problem, enum status status,
     return status;
 }
 
+static enum status folder_failed(const struct folder *folder, const char *action,
+                                 enum status status, struct problem *problem)
+{
+    if (status != STATUS_OK && problem != NULL) {
+        problem_set(problem, status, "dir",
+                    "%.100s: cannot %s: %s; check the directory and its disk",
+                    folder->path, action, status_text(status));
+    }
+    return status;
+}
+
 static enum status folder_read_identity(struct folder *folder)
 {
     uint8_t bytes[FOLDER_IDENTITY_BYTES_MAX + 1];
@@ -155,7 +166,9 @@ static bool folder_name_is_ours(void *context, const char *name)
 static enum status folder_refuse_foreign(struct folder *folder, struct problem *problem)
 {
     bool foreign = false;
-    TRY(file_system_list(folder->fs, folder->path, folder_name_is_ours, &foreign));
+    enum status status =
+        file_system_list(folder->fs, folder->path, folder_name_is_ours, &foreign);
+    TRY(folder_failed(folder, "list its files", status, problem));
     return foreign && folder_read_identity(folder) == STATUS_NOT_FOUND
                ? folder_problem(problem, STATUS_INVALID, folder->path,
                                 "the folder has files but no identity; take an empty "
@@ -171,7 +184,8 @@ static enum status folder_create(struct folder *folder,
         return folder_problem(problem, STATUS_NOT_FOUND, folder->path,
                               "there is no data here");
     }
-    TRY(folder_write_identity(folder, fresh));
+    TRY(folder_failed(folder, "write the file 'identity'",
+                      folder_write_identity(folder, fresh), problem));
     folder->identity = *fresh;
     folder->fresh = true;
     return STATUS_OK;
@@ -222,7 +236,7 @@ static enum status folder_load(struct folder *folder, const struct folder_identi
             "the file 'identity' is damaged; start the node with an empty data directory "
             "or, if it has the only copy of a shard, restore a backup");
     default:
-        return status;
+        return folder_failed(folder, "read the file 'identity'", status, problem);
     }
 }
 
