@@ -15,7 +15,7 @@ done
 "$bin/souk" cert node "$certs" node1 --host localhost,127.0.0.1 > /dev/null 2>&1 || fail "souk cert node"
 "$bin/souk" cert node "$certs" elsewhere --host shop.example > /dev/null 2>&1 || fail "souk cert node"
 
-call() { "$bin/souk" --address "127.0.0.1:$(port 1 client)" --deadline 5s "$@"; }
+call() { "$bin/souk" --address "$(address 1)" --deadline 5s "$@"; }
 served() { call "$@" location list > "$folder/call.out" 2>&1 || fail "not served: souk $*: $(cat "$folder/call.out")"; }
 refused() { # WHY ARGUMENT...
   local why=$1
@@ -42,10 +42,16 @@ node_kill 1
 name=elsewhere
 node_start 1
 await "the node to listen" 20 listens
+served $trusts
+node_kill 1
+loopback=127.0.0.2
+node_start 1
+await "the node to listen" 20 listens
 refused "souk cert node DIR NAME --host" $trusts
-echo "ok - a certificate for another name opens nothing"
+echo "ok - a certificate for another name serves only 127.0.0.1"
 
 node_kill 1
+loopback=127.0.0.1
 name=node1
 node_start 1 --tls-client-authority "$certs/authority.pem"
 await "the node to listen" 20 listens

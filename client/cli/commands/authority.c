@@ -128,6 +128,20 @@ static bool authority_names(const struct authority_issue *issue, char *out, size
     return used < size;
 }
 
+/* Commands on a node's own machine call 127.0.0.1 by default. Names that do not fit are left out. */
+static void authority_add_loopback(char *names, size_t size)
+{
+    static const char *const loopback[] = {",DNS:localhost", ",IP:127.0.0.1"};
+    for (size_t i = 0; i < sizeof loopback / sizeof loopback[0]; i++) {
+        size_t used = strlen(names), length = strlen(loopback[i]);
+        const char *found = strstr(names, loopback[i]);
+        bool listed = found != NULL && (found[length] == ',' || found[length] == '\0');
+        if (!listed && used + length < size) {
+            memcpy(names + used, loopback[i], length + 1);
+        }
+    }
+}
+
 static bool authority_describe_leaf(X509 *certificate, X509 *issuer, const char *names)
 {
     return authority_extend(certificate, issuer, NID_basic_constraints,
@@ -165,6 +179,9 @@ static bool authority_make(struct authority_issue *issue, const struct authority
                               "'%.300s' is not a list of host names and IP addresses; "
                               "leave out ports and brackets",
                               issue->hosts != NULL ? issue->hosts : "");
+    }
+    if (issue->loopback) {
+        authority_add_loopback(names, sizeof names);
     }
     bool made =
         certificate != NULL && key != NULL && X509_set_version(certificate, 2) &&
@@ -205,6 +222,18 @@ bool authority_paths(struct authority_issue *issue, const char *name)
            authority_fail(issue, "the folder's name is too long");
 }
 
+/* A node that runs as another user must be able to read the replacement of a file that it could
+ * read. Only root may give a file away, so this is a best effort. */
+static void authority_inherit_access(int fd, const char *path, mode_t mode)
+{
+    struct stat old, made;
+    if (stat(path, &old) == 0 && fstat(fd, &made) == 0 &&
+        (fchown(fd, old.st_uid, old.st_gid) == 0 ||
+         fchown(fd, (uid_t)-1, old.st_gid) == 0)) {
+        (void)fchmod(fd, (made.st_mode & mode) | (old.st_mode & (mode | S_IRGRP)));
+    }
+}
+
 /* Written beside; authority_keep moves it into place. */
 bool authority_write(struct authority_issue *issue, const char *path, mode_t mode,
                      int (*put)(FILE *file, const void *what), const void *what)
@@ -222,6 +251,7 @@ bool authority_write(struct authority_issue *issue, const char *path, mode_t mod
         return authority_fail(issue, "%.300s cannot be written: %s", part,
                               strerror(reason));
     }
+    authority_inherit_access(fd, path, mode);
     bool kept = put(file, what) == 1 && fflush(file) == 0 && fsync(fd) == 0;
     kept = fclose(file) == 0 && kept;
     if (!kept) {
@@ -275,6 +305,7 @@ bool authority_load(struct authority_issue *issue, struct authority *out_authori
     }
     FILE *certificate = fopen(issue->certificate, "re");
     FILE *key = fopen(issue->key, "re");
+    bool denied = key == NULL && errno == EACCES;
     if (certificate != NULL && key != NULL) {
         out_authority->certificate = PEM_read_X509(certificate, NULL, NULL, NULL);
         out_authority->key = PEM_read_PrivateKey(key, NULL, NULL, no_password);
@@ -287,8 +318,14 @@ bool authority_load(struct authority_issue *issue, struct authority *out_authori
     }
     if (out_authority->certificate == NULL || out_authority->key == NULL) {
         authority_close(out_authority);
-        return authority_fail(issue, "%.300s has no authority.pem with its authority.key",
-                              issue->dir);
+        return denied
+                   ? authority_fail(issue,
+                                    "%.300s cannot be read: %s; run this as its owner",
+                                    issue->key, strerror(EACCES))
+                   : authority_fail(issue,
+                                    "%.300s has no authority.pem with its authority.key; "
+                                    "run this on the machine that has the CA",
+                                    issue->dir);
     }
     return true;
 }
@@ -325,6 +362,16 @@ static bool authority_limit(struct authority_issue *issue, const struct authorit
     return true;
 }
 
+/* Copying another machine's authority.pem leaves this machine's key beside it. */
+static bool authority_check_key(struct authority_issue *issue, const struct authority *by)
+{
+    return X509_check_private_key(by->certificate, by->key) == 1 ||
+           authority_fail(issue,
+                          "%.300s is not the key of the authority.pem beside it; run "
+                          "this on the machine that has the CA",
+                          issue->key);
+}
+
 bool authority_sign(struct authority_issue *issue)
 {
     struct authority authority, made;
@@ -338,9 +385,9 @@ bool authority_sign(struct authority_issue *issue)
     if (!authority_load(issue, &authority)) {
         return false;
     }
-    bool kept = authority_limit(issue, &authority) &&
-                authority_paths(issue, issue->name) &&
-                authority_make(issue, &authority, &made);
+    bool kept =
+        authority_check_key(issue, &authority) && authority_limit(issue, &authority) &&
+        authority_paths(issue, issue->name) && authority_make(issue, &authority, &made);
     if (kept) {
         kept = authority_keep(issue, &made);
         authority_close(&made);

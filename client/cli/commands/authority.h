@@ -36,6 +36,7 @@ struct authority_issue {
     const char *uris;      /* further alternative names, as "URI:a,URI:b"; NULL: none */
     int64_t valid_from_s;  /* seconds since 1970 */
     int64_t valid_until_s; /* signing lowers it to the expiry of the CA */
+    bool loopback;         /* with a role: it is for localhost and 127.0.0.1 too */
     bool replace;          /* files of that name may be there */
     char certificate[AUTHORITY_PATH_BYTES];
     char key[AUTHORITY_PATH_BYTES];

@@ -161,8 +161,8 @@ enum command_exit cli_cert_client(struct cli *cli)
 
 enum command_exit cli_cert_node(struct cli *cli)
 {
-    struct authority_issue issue = {.role = AUTHORITY_ROLE_PEER,
-                                    .hosts = cli_option(cli, "host")};
+    struct authority_issue issue = {
+        .role = AUTHORITY_ROLE_PEER, .hosts = cli_option(cli, "host"), .loopback = true};
     enum command_exit code = cert_sign(cli, &issue);
     if (code == COMMAND_OK) {
         fprintf(stderr,
