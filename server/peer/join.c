@@ -18,6 +18,12 @@ static const char *join_hint(const struct peers_joining *joining, enum status st
     if (joining->tls == NULL && strstr(why, "Socket closed") != NULL) {
         return "; if that node speaks TLS, this one needs --peer-tls-certificate, too";
     }
+    if (joining->tls != NULL && strstr(why, "handshake") != NULL) {
+        return "; all nodes need certificates of one CA";
+    }
+    if (strstr(why, "DNS resolution failed") != NULL) {
+        return "; add the name to DNS or /etc/hosts";
+    }
     if (strstr(why, "Connection refused") != NULL) {
         return "; that node is down, or was started without --join and needs souk "
                "cluster init";

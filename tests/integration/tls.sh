@@ -57,7 +57,7 @@ node_start 1 --tls-client-authority "$certs/authority.pem"
 await "the node to listen" 20 listens
 served $trusts --tls-certificate "$certs/shop.pem" --tls-key "$certs/shop.key"
 refused "UNAUTHENTICATED" $trusts
-refused "UNAVAILABLE" $trusts --tls-certificate "$folder/foreign/shop.pem" --tls-key "$folder/foreign/shop.key"
+refused "did not issue $folder/foreign/shop.pem" $trusts --tls-certificate "$folder/foreign/shop.pem" --tls-key "$folder/foreign/shop.key"
 /usr/bin/python3 - "127.0.0.1:$(port 1 client)" "$certs" > "$folder/python.out" 2>&1 <<'PYTHON' || fail "grpcio: $(cat "$folder/python.out")"
 import sys
 try:

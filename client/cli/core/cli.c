@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "client/cli/core/issuer.h"
 #include "client/cli/core/next_step.h"
 #include "client/cli/core/text.h"
 #include "shard/base/identifier.h"
@@ -325,6 +326,26 @@ static void cli_say_retry(const struct cli *cli)
             cli->error.request_id, time[0] != '\0' ? " --request-time " : "", time);
 }
 
+/* Replaces the next step if the node has probably rejected the client's certificate. */
+static void cli_suspect_certificate(const struct cli *cli, char next[NEXT_STEP_BYTES])
+{
+    const struct souk_tls *tls = &cli->tls;
+    const char *message = cli->error.message;
+    /* How the closed connection shows depends on whether the client was reading or writing. */
+    bool closed = strstr(message, "Socket closed") != NULL ||
+                  strstr(message, "Broken pipe") != NULL ||
+                  strstr(message, "Connection reset") != NULL;
+    if (closed && tls->certificate != NULL &&
+        issuer_differs(tls->authority, tls->certificate)) {
+        (void)snprintf(
+            next, NEXT_STEP_BYTES,
+            "the CA in %.150s did not issue %.150s; copy a certificate and its key from "
+            "the "
+            "machine that has the cluster's CA, where souk cert client issues them",
+            tls->authority, tls->certificate);
+    }
+}
+
 enum command_exit cli_failed(struct cli *cli)
 {
     const struct souk_error *error = &cli->error;
@@ -332,6 +353,7 @@ enum command_exit cli_failed(struct cli *cli)
     char next[NEXT_STEP_BYTES], advice[TEXT_ADVICE_BYTES];
     cli->error.outcome_unknown = error->outcome_unknown && !next_is_settled(error);
     next_step(&cli->line, error, next);
+    cli_suspect_certificate(cli, next);
     text_advice(sentence, advice);
     cli_failed_say(
         "%s: %s", error->reason[0] ? error->reason : souk_code_name(error->code), advice);

@@ -219,10 +219,17 @@ static const char *next_by_code(const struct souk_error *error, const char *path
         return "start the server, or point --address at one, and run it again: no row is "
                "applied twice; --outage 10m waits longer for a server";
     }
-    if (error->code == SOUK_UNAVAILABLE && (strstr(error->message, "handshake") != NULL ||
-                                            strstr(error->message, "Hostname") != NULL)) {
+    if (error->code == SOUK_UNAVAILABLE && strstr(error->message, "Hostname") != NULL) {
+        return "set --address (SOUK_ADDRESS) to a host that the node's certificate "
+               "lists, or reissue it: souk cert node DIR NAME --host HOST --replace";
+    }
+    if (error->code == SOUK_UNAVAILABLE && strstr(error->message, "handshake") != NULL) {
         return "--tls-authority FILE   names the CA of the node's certificate, which "
                "must match the host of --address: souk cert node DIR NAME --host HOST";
+    }
+    if (error->code == SOUK_UNAVAILABLE &&
+        strstr(error->message, "DNS resolution failed") != NULL) {
+        return "correct --address (SOUK_ADDRESS), or add the name to DNS or /etc/hosts";
     }
     if (error->code == SOUK_UNAVAILABLE &&
         strstr(error->message, "Socket closed") != NULL) {
