@@ -11,6 +11,7 @@ sku_shards: 1
 tls_certificate: /etc/souk/tls/node.pem
 tls_key: /etc/souk/tls/node.key
 tls_client_authority: /etc/souk/tls/authority.pem
+tls_client_crl: /etc/souk/tls/revoked.pem
 require_roles: true
 peer_tls_certificate: /etc/souk/tls/node.pem
 peer_tls_key: /etc/souk/tls/node.key

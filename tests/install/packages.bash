@@ -101,8 +101,19 @@ setpriv --reuid nobody --regid nogroup --clear-groups souk demo --once > demo.tx
     { tail -n 20 demo.txt && false; }
 echo "ok - souk demo --once: $(grep 'steps passed' demo.txt)"
 
-echo 'log_level: warn' >> /etc/souk/soukd.yaml
+rm /etc/souk/tls/{revoked.pem,authority.key} # as with certificates from elsewhere
 dpkg --install souk-server_*.deb > /dev/null
+"${as_service[@]}" "${start[@]}" --dir /var/lib/souk/upgraded 2> upgraded.log &
+timeout 60 sh -c 'until grep -q serving upgraded.log; do sleep 0.2; done'
+grep -q 'revocation list loaded' upgraded.log
+kill $!
+wait $!
+echo "ok - an upgrade supplies a missing revocation list"
+
+sed -i /^tls_client_crl/d /etc/souk/soukd.yaml
+echo 'log_level: warn' >> /etc/souk/soukd.yaml
+dpkg --install souk-server_*.deb > upgrade.txt 2>&1
+grep -q 'revoked certificates work until' upgrade.txt
 grep -q 'log_level: warn' /etc/souk/soukd.yaml
 dpkg --purge souk-server souk-cli libsouk-dev libsouk0 > /dev/null
 [ ! -e /usr/bin/soukd ]

@@ -128,7 +128,9 @@ enum command_exit cli_cert_revoke(struct cli *cli)
     output_text(object, "list", issue.certificate);
     output_text(object, "serial", issue.serial);
     output_object(&cli->output, object);
-    fprintf(stderr, "next: copy %s to the --tls-client-crl file of every node\n",
+    fprintf(stderr,
+            "next: copy %s to the --tls-client-crl file of every node; a node without "
+            "that setting still accepts the certificate\n",
             issue.certificate);
     return COMMAND_OK;
 }
