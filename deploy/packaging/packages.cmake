@@ -4,7 +4,7 @@ set(packaging ${CMAKE_CURRENT_LIST_DIR})
 
 # These files belong to the packages alone; a plain `cmake --install` leaves them out.
 install(FILES ${packaging}/souk.service ${packaging}/souk-backup.service ${packaging}/souk-backup.timer
-              ${packaging}/souk-journal.service
+              ${packaging}/souk-archive.service ${packaging}/souk-journal.service
         DESTINATION lib/systemd/system COMPONENT server EXCLUDE_FROM_ALL)
 install(FILES ${packaging}/soukd.yaml ${packaging}/admin.env ${packaging}/backup.env DESTINATION /etc/souk
         COMPONENT server EXCLUDE_FROM_ALL)

@@ -7,6 +7,7 @@ cd /tmp
 as_service=(setpriv --reuid souk --regid souk --clear-groups --no-new-privs)
 unit=/usr/lib/systemd/system/souk.service
 backup=/usr/lib/systemd/system/souk-backup.service
+archive=/usr/lib/systemd/system/souk-archive.service
 journal=/usr/lib/systemd/system/souk-journal.service
 
 dpkg --path-include='/usr/share/*' --install ./*.deb # a slim system leaves out documentation
@@ -28,7 +29,7 @@ man souk-load | grep > /dev/null -- --rate
 [ -s /usr/share/souk/tour/shop/web/index.html ]
 echo "ok - the manual, the man pages and the demo's shop are installed"
 
-systemd-analyze verify "$unit" "$backup" "$journal" "${backup%.*}.timer" > verify.txt 2>&1
+systemd-analyze verify "$unit" "$backup" "$archive" "$journal" "${backup%.*}.timer" > verify.txt 2>&1
 if grep souk verify.txt; then false; fi
 systemd-analyze security --offline=true --threshold=15 "$unit" > security.txt
 echo "ok - $(tail -n 1 security.txt)"
@@ -48,6 +49,7 @@ souk cert client /etc/souk/tls shop --role storefront > /dev/null
         -o json | grep PERMISSION_DENIED > /dev/null
 )
 [ "$(systemctl --root=/ is-enabled souk-backup.timer)" = disabled ]
+[ "$(systemctl --root=/ is-enabled souk-archive.service)" = disabled ]
 [ "$(systemctl --root=/ is-enabled souk-journal.service)" = disabled ]
 # What systemd does for the backup unit: its directory, its credential, its environment, its command.
 install -d -o souk -m 700 /var/lib/souk-backup credentials
