@@ -7,25 +7,12 @@
 # Builds the Debian packages and installs them with dpkg into a throwaway overlay of this
 # machine, which has its own network and cannot see the checkout. packages.bash runs in there.
 set -eu
-build=$(cd "${1:?the build directory}" && pwd)
-top=$(cd "$(dirname "$0")/../.." && pwd)
-folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
-
-skip() {
-    echo "probe failed: $*"
-    exit 77
-}
-
-isolated() { unshare --mount --net --pid --fork --kill-child "$@"; }
-
-[ "$(id -u)" = 0 ] || skip "installing into an overlay needs root"
-isolated true || skip "no namespaces"
+# shellcheck source=tests/install/overlay.bash
+. "$(dirname "$0")/overlay.bash"
+overlay_begin "${1:?the build directory}"
 "$top/deploy/install-deps" --packages || skip "the packaging tools cannot be installed"
-cpack --config "$build/CPackConfig.cmake" -B "$folder/packages" > "$folder/log" 2>&1 || {
-    tail -n 20 "$folder/log"
-    exit 1
-}
+# shellcheck disable=SC2119 # its options are optional
+build_packages
 
 lintian --fail-on error --no-override "$folder"/packages/*.deb > "$folder/log" 2>&1 || {
     cat "$folder/log"
@@ -33,22 +20,10 @@ lintian --fail-on error --no-override "$folder"/packages/*.deb > "$folder/log" 2
 }
 echo "ok - lintian finds no error"
 
-mkdir "$folder/scratch"
-export folder top build
 isolated bash -eu << 'END'
-mount -t tmpfs scratch "$folder/scratch"
-cd "$folder/scratch"
-mkdir upper work root
-mount -t overlay -o "lowerdir=/,upperdir=$PWD/upper,workdir=$PWD/work" overlay root || {
-    echo "probe failed: no overlay file system"
-    exit 77
-}
-for hidden in "$top" "$build" /run /tmp; do
-    [ ! -d "root$hidden" ] || mount -t tmpfs hidden "root$hidden"
-done
-mount -t proc proc root/proc
-mount --rbind /dev root/dev
-cp "$folder"/packages/*.deb "$top/tests/install/packages.bash" root/tmp
+. "$top/tests/install/overlay.bash"
+overlay_mount "$folder/machine"
+cp "$top/tests/install/packages.bash" "$folder/machine/tree/tmp"
 ip link set lo up
-env -i PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 chroot root bash /tmp/packages.bash < /dev/null
+env -i PATH=/usr/sbin:/usr/bin LANG=C.UTF-8 chroot "$folder/machine/tree" bash /tmp/packages.bash < /dev/null
 END
