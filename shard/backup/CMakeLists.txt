@@ -1,3 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-# Layer 1: the format of a backup.
-souk_library(souk_backup SOURCES backup_format.c PUBLIC souk_base PRIVATE PkgConfig::ZSTD)
+# Layer 1: the formats of backups and of the archive.
+souk_sources(sources)
+souk_library(souk_backup SOURCES ${sources} PUBLIC souk_base PRIVATE PkgConfig::ZSTD)

@@ -1,20 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /*
- * A backup is one byte stream:
+ * A backup is one byte stream of frames (frames.h):
  *
  *     "SOUKBAK" | version u8 | HEADER frame | PAGE frames | END frame
  *
- *     frame    kind u8 | size le32 | payload | checksum le64
  *     HEADER   pseudonym id (16) | hash seed le64 | time zigzag | shard count varint | shards
  *              in version 2 also: feature level varint | pseudonym secret (32)
  *              from feature level 4, only if it is set: splits by default u8
  *     shard    id varint | table u8 | range start le64, end le64 | index, term varint |
  *              log time zigzag
- *     PAGE     shard id varint | one zstd frame of rows (store_rows_add)
- *     END      empty
- *
- * Each checksum (XXH3-64 of the payload) is seeded with the previous checksum and the kind, so
- * a frame that is missing, repeated or out of order is detected. Any thread.
+ *     PAGE     holds rows (store_rows_add)
  */
 #ifndef SOUK_SHARD_BACKUP_BACKUP_FORMAT_H
 #define SOUK_SHARD_BACKUP_BACKUP_FORMAT_H
@@ -23,6 +18,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "shard/backup/frames.h"
 #include "shard/base/buffer.h"
 #include "shard/base/secret.h"
 #include "shard/base/status.h"
@@ -34,7 +30,6 @@ enum {
     BACKUP_VERSION = 2, /* from feature level 3 on; else 1 */
     BACKUP_ID_BYTES = 16,
     BACKUP_SHARDS_MAX = 4096,
-    BACKUP_FRAME_BYTES_MAX = 32 << 20, /* also of a page's rows, uncompressed */
 };
 
 struct backup_shard {
@@ -46,6 +41,9 @@ struct backup_shard {
     uint64_t term;
     int64_t log_time_ms;
 };
+
+struct wire;
+void backup_shard_wire(struct wire *wire, struct backup_shard *shard);
 
 struct backup_header {
     uint32_t feature_level; /* 0 in version 1 */
@@ -65,20 +63,9 @@ void backup_header_encode(const struct backup_header *header, struct buffer *out
 MUST_USE enum status backup_header_decode(struct slice bytes,
                                           struct backup_header *header);
 void backup_header_close(struct backup_header *header);
-/* Appends the payload of a PAGE. */
-void backup_page_encode(uint64_t shard_id, struct slice rows, struct buffer *out);
-
-/* Zeroed but for `file`. All of these answer IO, with errno set. */
-struct backup_writer {
-    FILE *file;
-    uint64_t checksum;
-    uint64_t bytes;
-};
+/* IO, with errno set. */
 MUST_USE enum status backup_write_header(struct backup_writer *writer,
                                          struct slice payload);
-MUST_USE enum status backup_write_page(struct backup_writer *writer,
-                                       struct slice payload);
-MUST_USE enum status backup_write_end(struct backup_writer *writer);
 
 struct backup_summary {
     struct backup_header header;
@@ -101,12 +88,6 @@ MUST_USE enum status backup_read(const char *path, backup_page_visitor *visit,
                                  void *context, struct backup_summary *out_summary,
                                  struct problem *problem);
 
-struct backup_stream {
-    FILE *file;
-    const char *name; /* for messages */
-    FILE *copy; /* may be NULL; gets every byte that is read. Check it with ferror. */
-};
-
 /* As backup_read, from an open stream. */
 MUST_USE enum status backup_read_stream(const struct backup_stream *stream,
                                         backup_page_visitor *visit, void *context,
@@ -115,5 +96,7 @@ MUST_USE enum status backup_read_stream(const struct backup_stream *stream,
 
 /* Tells stores apart, and stays the same across restores. */
 uint32_t backup_header_store(const struct backup_header *header);
+/* Tells apart the clusters that were restored from one store. */
+uint64_t backup_timeline(const char *cluster_id);
 
 #endif

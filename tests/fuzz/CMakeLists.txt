@@ -31,6 +31,7 @@ souk_fuzz(fuzz_call SOURCES fuzz_call.c LINKS souk_host)
 souk_fuzz(fuzz_frame SOURCES fuzz_frame.c LINKS souk_peer)
 souk_fuzz(fuzz_roster SOURCES fuzz_roster.c LINKS souk_node)
 souk_fuzz(fuzz_snapshot SOURCES fuzz_snapshot.c LINKS souk_storage)
+souk_fuzz(fuzz_archive SOURCES fuzz_archive.c LINKS souk_backup)
 souk_fuzz(fuzz_raft_message SOURCES fuzz_raft_message.c LINKS souk_raft)
 souk_fuzz(fuzz_raft_step SOURCES fuzz_raft_step.c LINKS souk_raft)
 souk_fuzz(fuzz_tokens
