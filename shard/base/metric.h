@@ -46,7 +46,7 @@
     X(CLOCK_SKEW,           GAUGE,     "souk_clock_skew_seconds",         "Largest difference between this node's clock and that of a follower of a shard that it leads") \
     X(LOG_TIME_AHEAD,       GAUGE,     "souk_log_time_ahead_seconds",     "Lead of log time over this node's clock, on the shard where it is largest; 0 if log time is not ahead") \
     X(BACKUP_VERIFIED,      GAUGE,     "souk_backup_last_verified_timestamp_seconds", "Creation time of the newest backup that souk backup run has verified, or that the cluster was restored from, in Unix seconds; 0 if there is none") \
-    X(JOURNAL_SHIPPED,      GAUGE,     "souk_journal_shipped_timestamp_seconds", "Time up to which souk backup journal has stored every change, in Unix seconds; 0 if the cluster has no journal") \
+    X(JOURNAL_SHIPPED,      GAUGE,     "souk_journal_shipped_timestamp_seconds", "Time up to which souk backup archive, or the journal, has stored every change, in Unix seconds; 0 if the cluster has neither") \
     X(BACKUP_MAX_AGE,       GAUGE,     "souk_backup_max_age_seconds",     "The setting backup_max_age_s; 0 below feature level 3, where backups are not recorded") \
     X(FOLLOWERS_REGRESSED,  COUNTER,   "souk_raft_followers_regressed_total", "Times that a follower lacked entries which it had acknowledged, as after a start from an old disk snapshot; its leader sends them again") \
     X(REPLICAS_STOPPED,     GAUGE,     "souk_replicas_stopped",           "Replicas of this node that are stopped because a log entry crashes them") \

@@ -133,6 +133,7 @@
     N(scrub_bytes_per_s,    16777216, 65536, 17179869184, "bytes/s", "Rate at which a scrub reads") \
     N(clock_step_wait_s,    300, 0, 86400,  "s",                    "Time for which a step of the system clock must last before this node follows it; a step back waits 60 s at most. 0 follows every step at once") \
     N(slow_call_ms,         1000, 0, 3600000, "ms",                 "Unary requests slower than this are logged with per-stage timings; 0 disables the slow log") \
+    N(archive_log_max_bytes, 1073741824, 0, 68719476736, "bytes",   "Raft log that a node keeps until souk backup archive has stored it; also at most half of the room below disk_full_percent") \
     N(disk_full_percent,    90, 10, 100,    "%",                    "Disk usage above which new writes fail with DISK_FULL")
 /* clang-format on */
 

@@ -381,6 +381,14 @@ size_t log_index_damaged(const struct log_index *index)
 
 /* --- Freeing --------------------------------------------------------------------------- */
 
+uint64_t log_replica_batch_after(const struct log_replica *replica, uint64_t after)
+{
+    size_t place = log_replica_search(replica, after + 1);
+    return !replica->bounds.damaged && place < replica->run_count
+               ? log_replica_runs(replica)[place].number
+               : UINT64_MAX;
+}
+
 struct log_need log_index_need(const struct log_index *index, bool durable)
 {
     struct log_need need = {.number = UINT64_MAX};
@@ -389,10 +397,9 @@ struct log_need log_index_need(const struct log_index *index, bool durable)
         const struct log_replica *replica = CONTAINER_OF(node, struct log_replica, node);
         uint64_t released =
             durable ? replica->released_durable : replica->bounds.released;
-        size_t place = log_replica_search(replica, released + 1);
-        if (!replica->bounds.damaged && place < replica->run_count &&
-            log_replica_runs(replica)[place].number < need.number) {
-            need.number = log_replica_runs(replica)[place].number;
+        uint64_t number = log_replica_batch_after(replica, released);
+        if (number < need.number) {
+            need.number = number;
             need.replica_id = replica->id;
         }
     }

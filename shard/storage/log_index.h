@@ -94,6 +94,8 @@ struct log_need {
     uint64_t replica_id; /* 0 when none */
 };
 struct log_need log_index_need(const struct log_index *index, bool durable);
+/* The number of the oldest batch with an entry of the replica after `after`. UINT64_MAX when none. */
+uint64_t log_replica_batch_after(const struct log_replica *replica, uint64_t after);
 /* Drops the runs of batches below `number`: their segments are gone. */
 void log_index_trim(struct log_index *index, uint64_t number);
 

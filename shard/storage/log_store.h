@@ -63,6 +63,18 @@ struct log_usage {
      * release for that. laggard_replica_id is 0 when nobody keeps any but the newest. */
     uint64_t laggard_replica_id;
     uint64_t laggard_index;
+    bool holds;          /* log_store_hold is in force */
+    uint64_t held_bytes; /* of the segments that only the hold keeps */
+};
+
+/* Keeps released entries readable: those after each position, and whatever is appended later. */
+struct log_hold {
+    const struct log_position {
+        uint64_t replica_id;
+        uint64_t index;
+    } * positions;
+    size_t position_count;
+    uint64_t max_bytes; /* beyond it, the oldest segments are freed after all */
 };
 
 /* The progress of log_store_purge; zero at first. */
@@ -72,6 +84,8 @@ struct log_purge {
     bool
         waiting; /* for replicas to release entries; else the next step can follow at once */
     bool done;
+    bool held;        /* it waits only for log_store_hold */
+    bool breaks_hold; /* set by the caller, whose time is up */
 };
 
 struct log_store;
@@ -91,6 +105,7 @@ struct log_store_ops {
     void (*list)(struct log_store *store, log_replica_visitor *visit, void *context);
     void (*release)(struct log_store *store, uint64_t replica_id, uint64_t flushed_index);
     void (*usage)(struct log_store *store, struct log_usage *out_usage);
+    void (*hold)(struct log_store *store, const struct log_hold *hold); /* or NULL */
     void (*close)(struct log_store *store);
 };
 
@@ -185,6 +200,14 @@ static inline void log_store_release(struct log_store *store, uint64_t replica_i
                                      uint64_t flushed_index)
 {
     store->ops->release(store, replica_id, flushed_index);
+}
+
+/* Replaces the hold, and NULL ends it. A restart ends it too. Any thread. */
+static inline void log_store_hold(struct log_store *store, const struct log_hold *hold)
+{
+    if (store->ops->hold != NULL) {
+        store->ops->hold(store, hold);
+    }
 }
 
 /* Above a limit of its choice on bytes, the host flushes the laggard. */

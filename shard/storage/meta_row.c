@@ -2,6 +2,7 @@
 #include "shard/storage/meta_row.h"
 
 #include "shard/base/wire.h"
+#include "shard/storage/store.h"
 
 enum {
     META_VERSION = 1,
@@ -31,3 +32,19 @@ WIRE_INLINE void applied_wire(struct wire *wire, struct meta_applied *row)
     wire_i64(wire, &row->log_time_ms);
 }
 WIRE_RECORD(struct meta_applied, applied_wire, meta_applied_encode, meta_applied_decode)
+
+void meta_rows_put(struct store_batch *batch, const struct meta_descriptor *descriptor,
+                   const struct meta_applied *applied)
+{
+    struct buffer key = {0}, value = {0};
+    key_append_meta(&key, &(struct key_meta){descriptor->shard_id, META_DESCRIPTOR});
+    meta_descriptor_encode(&value, descriptor);
+    store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
+    buffer_clear(&key);
+    buffer_clear(&value);
+    key_append_meta(&key, &(struct key_meta){descriptor->shard_id, META_APPLIED});
+    meta_applied_encode(&value, applied);
+    store_batch_put(batch, buffer_slice(&key), buffer_slice(&value));
+    buffer_close(&key);
+    buffer_close(&value);
+}

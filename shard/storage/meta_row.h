@@ -19,7 +19,8 @@ enum meta_kind {
     META_APPLIED = 2,    /* struct meta_applied */
     META_MEMBERS =
         3, /* who votes and learns, as of the applied index; of shard/replica */
-    META_INSTALL = 4, /* the manifest of the snapshot that is being installed */
+    META_INSTALL = 4,    /* the manifest of the snapshot that is being installed */
+    META_CLOSED_LOG = 5, /* of the node; shard/replica/archive_log.c */
     /* 16 and above: rows of shard/replica's own, opaque here */
     META_REPLICA_FIRST = 16,
 };
@@ -44,6 +45,10 @@ struct meta_applied {
 
 void meta_descriptor_encode(struct buffer *value, const struct meta_descriptor *row);
 void meta_applied_encode(struct buffer *value, const struct meta_applied *row);
+/* Adds both rows of a shard. */
+struct store_batch;
+void meta_rows_put(struct store_batch *batch, const struct meta_descriptor *descriptor,
+                   const struct meta_applied *applied);
 /* CHECKSUM when malformed, VERSION when written by a later version. */
 MUST_USE enum status meta_descriptor_decode(struct slice value,
                                             struct meta_descriptor *out_row);

@@ -15,6 +15,8 @@
 enum {
     SEGMENT_BYTES_MAX = 1 << 30,
     SEGMENT_SUMMARY_BYTES = 160, /* of one replica: directory, BASE, hard state */
+    /* A hold gives way long before the index is full, because that would refuse appends. */
+    SEGMENT_HELD_RUNS_MAX = LOG_INDEX_RUNS_MAX / 8,
 };
 
 static const uint8_t segment_zeros[SEGMENT_BLOCK_BYTES];
@@ -132,15 +134,34 @@ static bool segment_log_fits(const struct segment_log *log, const struct log_bat
 
 /* --- Segments -------------------------------------------------------------------------- */
 
+static uint64_t segment_log_bytes_below(const struct segment_log *log, size_t place)
+{
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < place; i++) {
+        bytes += log->files.live[i]->bytes;
+    }
+    return bytes;
+}
+
+/* Whether no replica needs the oldest segment, and no hold keeps it. Lock held. */
+static bool segment_log_can_free(const struct segment_log *log)
+{
+    const size_t released =
+        segment_files_below(&log->files, log_index_need(&log->index, true).number);
+    return released > 0 && (log->held_number == 0 ||
+                            segment_files_below(&log->files, log->held_number) > 0 ||
+                            log->files.live[0]->sequence < log->held_sequence ||
+                            log->index.run_count > SEGMENT_HELD_RUNS_MAX ||
+                            segment_log_bytes_below(log, released) > log->held_max_bytes);
+}
+
 /* Frees what neither a restart nor a reader needs. */
 static enum status segment_log_recycle(struct segment_log *log)
 {
     while (true) {
         struct segment *segment = NULL;
         pthread_mutex_lock(&log->lock);
-        if (segment_files_below(&log->files, log_index_need(&log->index, true).number) >
-                0 &&
-            log->files.live[0]->pins == 0) {
+        if (segment_log_can_free(log) && log->files.live[0]->pins == 0) {
             segment = segment_files_pop_oldest(&log->files);
             log_index_trim(&log->index, log->files.live[0]->first_number);
         }
@@ -305,7 +326,8 @@ static enum status segment_log_purge(struct log_store *store, struct log_purge *
     }
     if (!purge->begun) {
         TRY(segment_files_discard(files));
-        *purge = (struct log_purge){.begun = true, .sequence = files->discard_below};
+        purge->begun = true;
+        purge->sequence = files->discard_below;
     }
     if (segment_log_newest(log)->sequence < purge->sequence) {
         if (files->spare_count == 0) {
@@ -314,8 +336,16 @@ static enum status segment_log_purge(struct log_store *store, struct log_purge *
         segment_log_prepare(log, NULL, true);
         TRY(segment_log_roll(log, &log->scratch, true));
     }
+    if (purge->breaks_hold) {
+        pthread_mutex_lock(&log->lock);
+        log->held_sequence = purge->sequence;
+        pthread_mutex_unlock(&log->lock);
+    }
     TRY(segment_log_mark_idle(store));
+    struct log_usage usage;
+    log_store_usage(store, &usage);
     purge->waiting = files->live[0]->sequence < purge->sequence;
+    purge->held = purge->waiting && usage.held_bytes > 0;
     if (!purge->waiting) {
         TRY(file_system_sync_folder(files->fs, files->folder));
         purge->done = true;
@@ -433,6 +463,12 @@ static void segment_log_usage(struct log_store *store, struct log_usage *out_usa
     for (size_t i = place; i < log->files.live_count; i++) {
         usage.bytes += log->files.live[i]->bytes;
     }
+    usage.holds = log->held_number != 0;
+    for (size_t i = usage.holds ? segment_files_below(&log->files, log->held_number)
+                                : place;
+         i < place; i++) {
+        usage.held_bytes += log->files.live[i]->bytes;
+    }
     if (place + 1 < log->files.live_count) {
         usage.laggard_replica_id = need.replica_id;
         usage.laggard_index =
@@ -440,6 +476,24 @@ static void segment_log_usage(struct log_store *store, struct log_usage *out_usa
     }
     pthread_mutex_unlock(&log->lock);
     *out_usage = usage;
+}
+
+static void segment_log_hold(struct log_store *store, const struct log_hold *hold)
+{
+    struct segment_log *log = segment_log_of(store);
+    pthread_mutex_lock(&log->lock);
+    log->held_number = hold != NULL ? log->next_number : 0;
+    log->held_max_bytes = hold != NULL ? hold->max_bytes : 0;
+    for (size_t i = 0; hold != NULL && i < hold->position_count; i++) {
+        const struct log_position *position = &hold->positions[i];
+        const struct log_replica *replica =
+            log_index_find(&log->index, position->replica_id);
+        const uint64_t number = replica != NULL
+                                    ? log_replica_batch_after(replica, position->index)
+                                    : UINT64_MAX;
+        log->held_number = number < log->held_number ? number : log->held_number;
+    }
+    pthread_mutex_unlock(&log->lock);
 }
 
 /* --- Opening and closing --------------------------------------------------------------- */
@@ -471,6 +525,7 @@ static const struct log_store_ops segment_log_ops = {
     .list = segment_log_list,
     .release = segment_log_release,
     .usage = segment_log_usage,
+    .hold = segment_log_hold,
     .close = segment_log_close,
 };
 

@@ -19,6 +19,10 @@ struct segment_log {
     struct log_index index;
     struct segment_files files;
     uint64_t next_number; /* changed by the log writer's thread, under the lock */
+    /* Of log_store_hold, under the lock. */
+    uint64_t held_number; /* the first batch to keep; 0: there is no hold */
+    uint64_t held_max_bytes;
+    uint64_t held_sequence; /* a purge has broken the hold for earlier segments */
     /* The rest belongs to the log writer's thread alone. */
     uint64_t tail; /* where the next batch goes in the newest segment */
     bool tail_is_marker;

@@ -220,6 +220,49 @@ TEST(segment_log, the_laggard_is_named_and_its_release_frees_the_segment)
     world_stop(&world);
 }
 
+/* Appends and releases entries of replica 1, and returns the first that can still be read. */
+static uint64_t world_churn(struct world *world, unsigned entries)
+{
+    struct log_bounds bounds;
+    for (unsigned i = 0; i < entries; i++) {
+        world_append_one(world, 1, 3000);
+        world_release(world, 1, world->model.replicas[0].count);
+    }
+    EXPECT_OK(log_store_mark_idle(world->log));
+    EXPECT_OK(log_store_bounds(world->log, 1, &bounds));
+    return bounds.first_index;
+}
+
+TEST(segment_log, a_hold_keeps_released_entries_up_to_its_limit)
+{
+    struct log_position position = {1, 5};
+    const struct log_hold hold = {&position, 1, 4 * WORLD_SEGMENT_BYTES};
+    struct world world;
+    struct log_usage usage;
+    world_start(&world);
+    world_churn(&world, 10);
+    log_store_hold(world.log, &hold);
+    EXPECT(world_churn(&world, 60) <= 6);
+    log_store_usage(world.log, &usage);
+    EXPECT(usage.held_bytes >= 2 * WORLD_SEGMENT_BYTES);
+    EXPECT_EQ(usage.laggard_replica_id, 0);
+
+    position.index = 50;
+    log_store_hold(world.log, &hold);
+    const uint64_t first = world_churn(&world, 1);
+    EXPECT(first > 6 && first <= 51);
+
+    EXPECT(world_churn(&world, 200) > 51);
+    log_store_usage(world.log, &usage);
+    EXPECT(usage.held_bytes > 0 && usage.held_bytes <= hold.max_bytes);
+
+    log_store_hold(world.log, NULL);
+    world_churn(&world, 1);
+    log_store_usage(world.log, &usage);
+    EXPECT_EQ(usage.segment_count, 1);
+    world_stop(&world);
+}
+
 TEST(segment_log, a_suffix_written_forward_frees_the_segments_behind_it)
 {
     struct world world;
