@@ -3,4 +3,4 @@
 souk_sources(sources)
 souk_library(souk_coordinator
   SOURCES ${sources}
-  PUBLIC souk_base souk_customer souk_inventory souk_replica)
+  PUBLIC souk_backup souk_base souk_customer souk_inventory souk_replica)

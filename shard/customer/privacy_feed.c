@@ -308,3 +308,33 @@ enum status privacy_feed_read(const struct customer_shard *shard, int64_t now_ms
     page->next_sub = next != NULL ? next->sub : 0;
     return STATUS_OK;
 }
+
+/* --- Repeating ------------------------------------------------------------------------------- */
+
+struct customer_command privacy_change_command(const struct journal_change *change,
+                                               struct slice id)
+{
+    const bool deletes = change->kind == JOURNAL_PROFILE_DELETION;
+    const uint8_t purposes = deletes ? 0 : (uint8_t)change->number;
+    if (change->kind == JOURNAL_ERASURE) {
+        return (struct customer_command){.kind = CUSTOMER_ERASE,
+                                         .erased_ms = (int64_t)change->number,
+                                         .erase.customer = change->id};
+    }
+    if (change->kind == JOURNAL_WITHDRAWAL) {
+        return (struct customer_command){
+            .kind = CUSTOMER_UPSERT,
+            .upsert = customer_withdrawal(change->id, id, purposes)};
+    }
+    return (struct customer_command){.kind = CUSTOMER_PERSONA,
+                                     .erased_ms = deletes ? (int64_t)change->number : 0,
+                                     .persona = {.op = change->kind == JOURNAL_UNLINK
+                                                           ? PERSONA_UNLINK
+                                                       : deletes ? PERSONA_PROFILE_DELETE
+                                                                 : PERSONA_CONSENT,
+                                                 .actor = change->id,
+                                                 .other = change->other,
+                                                 .withdrawn = purposes,
+                                                 .purposes = purposes,
+                                                 .actor_id = id}};
+}

@@ -33,6 +33,7 @@ enum query_flag {
     REPLICA(FEATURE_LEVEL, 1, ANY, QUERY_WHILE_FROZEN, PB(FeatureLevelRequest), PB(FeatureLevelResponse), replica_serve_level) \
     REPLICA(SUBSCRIBE, 2, ANY, 0, slice, slice, NULL) \
     REPLICA(BACKUP, 3, ANY, QUERY_FAILS_IN_SPLIT, PB(ShardBackupRequest), PB(ShardBackupResponse), replica_backup_serve) \
+    REPLICA(CUT, 212, ANY, QUERY_FAILS_IN_SPLIT, slice, slice, replica_cut_serve) \
     REPLICA(FREEZE, 4, ANY, QUERY_WHILE_FROZEN, slice, slice, replica_freeze_serve) \
     REPLICA(FREEZE_STATE, 5, ANY, QUERY_WHILE_FROZEN | QUERY_LOCAL, slice, slice, replica_freeze_serve_state) \
     REPLICA(ALLOWANCE, 60, ANY, 0, slice, slice, replica_serve_allowance) \

@@ -3,5 +3,5 @@
 souk_sources(sources)
 souk_library(souk_replica
   SOURCES ${sources}
-  PUBLIC souk_query souk_raft souk_placement souk_inventory souk_customer souk_recommend souk_storage souk_base
-  PRIVATE souk_backup souk_decode souk_pack souk_proto)
+  PUBLIC souk_backup souk_query souk_raft souk_placement souk_inventory souk_customer souk_recommend souk_storage souk_base
+  PRIVATE souk_decode souk_pack souk_proto)

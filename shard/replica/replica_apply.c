@@ -188,6 +188,9 @@ static enum status replica_apply_marked(struct replica *replica,
         replica->machine->ops->entry_end(replica->machine);
         TRY(replica->machine->failure);
     }
+    if (entry->index == replica->cut.index) {
+        replica_cut_reached(replica);
+    }
     replica_serve_digests(replica);
     metric_add(METRIC_ENTRIES_APPLIED, 1);
     metric_add(METRIC_COMMANDS_APPLIED, replica->commands_applied - applied);

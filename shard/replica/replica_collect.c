@@ -61,9 +61,8 @@ static bool replica_entry_ready(const struct replica *replica)
     bool waits =
         (replica->next_append != &replica->proposals && !replica_defers(replica)) ||
         replica->tick_due || !list_empty(&replica->untold_reads);
-    return waits && replica->role == RAFT_LEADER &&
-           replica->backup.paused_until_us == 0 && !replica_gathers(replica) &&
-           !replica_freeze_blocks(replica) &&
+    return waits && replica->role == RAFT_LEADER && !replica_is_paused(replica) &&
+           !replica_gathers(replica) && !replica_freeze_blocks(replica) &&
            replica->entry_count < REPLICA_ENTRIES_IN_FLIGHT_MAX;
 }
 

@@ -108,7 +108,7 @@ bool replica_freeze_ready(const struct replica *replica)
 {
     return replica->freeze.wanted != 0 && list_empty(&replica->proposals) &&
            !replica_has_feeds(replica) && replica->entry_count == 0 &&
-           replica->backup.paused_until_us == 0;
+           !replica_is_paused(replica);
 }
 
 void replica_freeze_append(struct replica *replica, struct moment now)

@@ -298,7 +298,7 @@ struct open_walk {
     enum status status;
 };
 
-static enum status open_write_state(struct replica *replica, struct moment now)
+enum status replica_write_state(struct replica *replica)
 {
     struct store_batch batch;
     store_batch_init(&batch);
@@ -306,9 +306,17 @@ static enum status open_write_state(struct replica *replica, struct moment now)
     enum status status = replica_store_write(replica->options.store, &batch);
     store_batch_close(&batch);
     if (status == STATUS_OK) {
-        replica_state_written(replica, now, index);
+        replica_state_written(replica, (struct moment){0}, index);
     }
     return status;
+}
+
+enum status replica_replay_entry(struct replica *replica, const struct log_entry *entry)
+{
+    TRY(replica_apply_entry(replica, entry));
+    return replica_dirty_bytes(replica) > REPLICA_REPLAY_DIRTY_BYTES_MAX
+               ? replica_write_state(replica)
+               : STATUS_OK;
 }
 
 static bool open_alone(const struct replica *replica)
@@ -327,11 +335,7 @@ static bool open_visit(void *context, const struct log_entry *entry)
     }
     walk->next_index++;
     if (entry->index <= walk->through_index) {
-        walk->status = replica_apply_entry(replica, entry);
-        if (walk->status == STATUS_OK &&
-            replica_dirty_bytes(replica) > REPLICA_REPLAY_DIRTY_BYTES_MAX) {
-            walk->status = open_write_state(replica, (struct moment){0});
-        }
+        walk->status = replica_replay_entry(replica, entry);
     } else {
         const struct raft_entry restored = {
             .index = entry->index, .term = entry->term, .payload = entry->payload};

@@ -12,6 +12,7 @@
 #include "shard/replica/replica.h"
 #include "shard/replica/replica_backlog.h"
 #include "shard/replica/replica_backup.h"
+#include "shard/replica/replica_cut.h"
 #include "shard/replica/replica_freeze.h"
 #include "shard/replica/replica_pace.h"
 #include "shard/replica/sending.h"
@@ -85,6 +86,7 @@ struct replica {
         _Atomic(bool) running; /* `machine` and `status` are another thread's */
     } load;
     struct replica_backup backup;
+    struct replica_cut cut;
     struct replica_freeze freeze;
     struct log_time clock;
     struct replica_pressure pressure;
@@ -186,6 +188,12 @@ static inline bool replica_is_digesting(const struct replica *replica)
     return replica->machine->digests > 0;
 }
 
+/* Whether a backup or a cut keeps the leader from appending. */
+static inline bool replica_is_paused(const struct replica *replica)
+{
+    return (replica->backup.paused_until_us | replica->cut.paused_until_us) != 0;
+}
+
 /* --- replica_raft.c ------------------------------------------------------------------ */
 
 /* Steps the core with the events and does what it says, until nothing follows. */
@@ -213,6 +221,9 @@ enum status replica_serve_level(struct replica *replica, struct moment now,
 enum status replica_prepare(struct replica *replica, struct moment now,
                             struct problem *problem);
 enum status replica_start(struct replica *replica, struct moment now);
+/* For a replica that no host drives yet. Both write the store, the second once much has changed. */
+enum status replica_write_state(struct replica *replica);
+enum status replica_replay_entry(struct replica *replica, const struct log_entry *entry);
 /* Reads the descriptor, the members and the applied index from the store. */
 enum status replica_load_meta(struct replica *replica, struct moment now);
 /* The snapshot is in the store: a new machine is to be loaded from it. */
@@ -227,6 +238,9 @@ void replica_free_retired(struct replica *replica);
 
 /* On this thread; waits out a stall of the store. */
 enum status replica_store_write(struct store *store, struct store_batch *batch);
+/* The applied index of the shard's rows; 0 if there are none. */
+enum status replica_stored_index(struct store *store, uint64_t shard_id,
+                                 uint64_t *out_index);
 /* All rows of the shard, whosever they are. */
 void replica_delete_rows(const struct replica_options *options,
                          struct store_batch *batch);

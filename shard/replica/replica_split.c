@@ -4,6 +4,7 @@
 #include "shard/customer/row.h"
 #include "shard/inventory/split.h"
 #include "shard/placement/placement_step.h"
+#include "shard/replica/archive_log.h"
 #include "shard/replica/replica_private.h"
 
 /* Kinds of table 'm'. Stored: do not renumber. */
@@ -133,10 +134,7 @@ static void split_put_child(const struct conversion *conversion,
     descriptor.replica_id = replica_id;
     descriptor.range = split_range(child);
     descriptor.member_version = members->version;
-    meta_descriptor_encode(&value, &descriptor);
-    split_put(&split->state, child->shard_id, META_DESCRIPTOR, &value);
-    meta_applied_encode(&value, &applied);
-    split_put(&split->state, child->shard_id, META_APPLIED, &value);
+    meta_rows_put(&split->state, &descriptor, &applied);
     raft_members_encode(members, &value);
     split_put(&split->state, child->shard_id, META_MEMBERS, &value);
     buffer_close(&value);
@@ -310,7 +308,13 @@ enum status replica_split_prepare(struct store *store, const struct directory *d
     TRY(status);
     TRY(split_children(&conversion));
     split_retire(&conversion);
-    out_split->parent_replica_id = conversion.descriptor.replica_id;
+    const struct closed_log closed = {.replica_id = conversion.descriptor.replica_id,
+                                      .shard_id = parent_id,
+                                      .committed = conversion.freeze.index};
+    if (node.log == NULL ||
+        !archive_log_keep_closed(node.log, &closed, &out_split->state)) {
+        out_split->parent_replica_id = closed.replica_id;
+    }
     return STATUS_OK;
 }
 
@@ -331,6 +335,7 @@ enum status replica_split_catch_up(struct store *store, struct log_store *log,
 {
     node.write_stage = split_write_here;
     node.context = store;
+    node.log = log;
     for (size_t i = 0; i < directory->layout.shard_count; i++) {
         const struct layout_shard *shard = &directory->layout.shards[i];
         struct replica_split split;

@@ -32,6 +32,7 @@ struct replica_split_node {
     enum status (*write_stage)(void *context, struct store_batch *batch);
     void *context;
     struct store_batch *activity; /* optional: from replica_halves_begin */
+    struct log_store *log;        /* optional: keeps the parent's log for the archive */
 };
 
 /*

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a replica that does not run has in store and log: whose it is, and taking it away. */
 #include "shard/base/mutant.h"
+#include "shard/replica/archive_log.h"
 #include "shard/replica/replica_private.h"
 
 enum status replica_stored_id(struct store *store, uint64_t shard_id,
@@ -24,6 +25,22 @@ enum status replica_stored_id(struct store *store, uint64_t shard_id,
         *out_replica_id = found.replica_id;
     }
     return status;
+}
+
+enum status replica_stored_index(struct store *store, uint64_t shard_id,
+                                 uint64_t *out_index)
+{
+    struct meta_applied applied = {0};
+    struct buffer key = {0}, value = {0};
+    key_append_meta(&key, &(struct key_meta){shard_id, META_APPLIED});
+    enum status status = store_get(store, NULL, buffer_slice(&key), &value);
+    if (status == STATUS_OK) {
+        status = meta_applied_decode(buffer_slice(&value), &applied);
+    }
+    buffer_close(&key);
+    buffer_close(&value);
+    *out_index = status == STATUS_OK ? applied.index : 0;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 enum status replica_store_write(struct store *store, struct store_batch *batch)
@@ -86,6 +103,11 @@ enum status replica_discard(const struct replica_options *options)
     store_batch_init(&discard.batch);
     status = store_file_list(options->store, stored_visit_file, &discard);
     if (stored == options->replica_id) {
+        struct closed_log closed = {.replica_id = stored, .shard_id = options->shard_id};
+        if (replica_stored_index(options->store, closed.shard_id, &closed.committed) ==
+            STATUS_OK) {
+            (void)archive_log_keep_closed(options->log, &closed, &discard.batch);
+        }
         replica_delete_rows(options, &discard.batch);
     }
     discard.batch.flush = true;

@@ -137,6 +137,7 @@ void replica_tick(struct replica *replica, struct moment now)
     replica_serve_outcomes(replica, now);
     replica_free_retired(replica);
     replica_backup_tick(replica, now);
+    replica_cut_tick(replica, now);
     if (replica->gather_until_us <= now.monotonic_us) {
         replica->gather_until_us = 0;
     }
@@ -213,6 +214,9 @@ uint64_t replica_next_tick_us(const struct replica *replica, struct moment now)
     if (replica->backup.paused_until_us != 0 &&
         replica->backup.paused_until_us < next_us) {
         next_us = replica->backup.paused_until_us;
+    }
+    if (replica->cut.paused_until_us != 0 && replica->cut.paused_until_us < next_us) {
+        next_us = replica->cut.paused_until_us;
     }
     next_us = replica->pace.due_us < next_us ? replica->pace.due_us : next_us;
     uint64_t install_us = install_next_us(&replica->install);
