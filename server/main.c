@@ -159,6 +159,10 @@ static bool main_restore(const struct settings *settings,
                                             .accept_missing_shards =
                                                 flags->accept_missing_shards,
                                             .rewind_time = flags->rewind_time != NULL};
+    const struct restore_options restore = {.backup = flags->restore,
+                                            .manifest = flags->manifest,
+                                            .until = flags->until,
+                                            .rewind_time = options.rewind_time};
     struct problem problem = {0};
     struct applying crashes[CRASH_LOG_ENTRIES_MAX];
     enum status status;
@@ -179,15 +183,10 @@ static bool main_restore(const struct settings *settings,
                                    &problem) != STATUS_OK) {
         status = problem.status;
     } else if (flags->manifest != NULL) {
-        status = restore_onto_cluster(settings,
-                                      &(struct restore_options){flags->restore,
-                                                                flags->manifest,
-                                                                options.rewind_time},
-                                      &problem);
+        status = restore_onto_cluster(settings, &restore, &problem);
     } else {
         status = flags->recover ? restore_survivors(settings, &options, &problem)
-                                : restore_backup(settings, flags->restore,
-                                                 options.rewind_time, &problem);
+                                : restore_backup(settings, &restore, &problem);
     }
     if (status != STATUS_OK) {
         permissions_explain(settings->dir, status, &problem);

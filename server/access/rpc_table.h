@@ -167,6 +167,9 @@
         UNARY(Backup, BeginBackup, begin_backup, OPERATOR, ANY_LEVEL) \
         UNARY(Backup, ReadBackup, read_backup, OPERATOR, ANY_LEVEL) \
         UNARY(Backup, RecordBackup, record_backup, OPERATOR, LEVEL(3)) \
+        UNARY(Backup, CutArchive, cut_archive, OPERATOR, FEATURE(4, "the archive")) \
+        UNARY(Backup, ReadArchive, read_archive, OPERATOR, FEATURE(4, "the archive")) \
+        UNARY(Backup, RecordArchive, record_archive, OPERATOR, FEATURE(4, "the archive")) \
         UNARY(Backup, ReadJournal, read_journal, OPERATOR, FEATURE(4, "the journal")) \
         UNARY(Backup, RecordJournal, record_journal, OPERATOR, FEATURE(4, "the journal")) \
         UNARY(Backup, ReplayJournal, replay_journal, OPERATOR, FEATURE(4, "the journal")) \

@@ -321,6 +321,9 @@ static const char **config_action_value(const struct config_flag *flag,
     if (strcmp(flag->name, "manifest") == 0) {
         return &flags->manifest;
     }
+    if (strcmp(flag->name, "until") == 0) {
+        return &flags->until;
+    }
     if (strcmp(flag->name, "stop_before") == 0) {
         return &flags->stop_before;
     }
@@ -406,6 +409,9 @@ enum status config_read_flags(struct settings *settings, int argc, char *const a
         return config_fail(error,
                            "--manifest needs --restore; a running cluster takes one "
                            "with souk apply");
+    }
+    if (out_flags->until != NULL && out_flags->restore == NULL) {
+        return config_fail(error, "--until needs --restore");
     }
     if (out_flags->stop_before != NULL && !out_flags->recover) {
         return config_fail(error, "--stop-before needs --recover");

@@ -35,6 +35,7 @@ struct config_flags {
     const char *manifest;     /* likewise */
     const char *recover_to;   /* likewise */
     const char *stop_before;  /* likewise */
+    const char *until;        /* likewise */
     const char *rewind_time;  /* likewise; the present time, as the operator says */
     bool recover;
     bool accept_missing_shards;

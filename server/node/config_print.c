@@ -42,6 +42,8 @@ void config_print_help(struct buffer *out)
         "  --restore BACKUP  restore a backup into the empty DIR, as a new cluster\n"
         "    --manifest FILE          restore only this node's shards, together with the "
         "other nodes\n"
+        "    --until TIME             replay the archive only to the last cut up to "
+        "TIME\n"
         "  --recover         make a new cluster from DIR, after a majority was lost "
         "for good\n"
         "    --recover-from A,B       also read these surviving data directories\n"

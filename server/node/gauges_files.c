@@ -106,6 +106,9 @@ void gauges_files_render(const struct settings *settings, struct store *store,
                  state.disk_bytes);
     gauges_bytes(out, "souk_log_size_bytes",
                  "Size of the Raft log segments in use, in bytes", segments.bytes);
+    gauges_bytes(out, "souk_log_held_bytes",
+                 "Size of the further log segments that wait for the archive, in bytes",
+                 segments.held_bytes);
     gauges_render_disk(settings, out);
     gauges_render_certificates(settings, out);
 }

@@ -22,6 +22,7 @@
 #include "shard/inventory/words.h"
 #include "shard/placement/split.h"
 #include "shard/recommend/placement.h"
+#include "shard/replica/archive_log.h"
 #include "shard/replica/replica_split.h"
 #include "shard/storage/folder.h"
 
@@ -212,6 +213,8 @@ enum status node_start_runtime(struct node *node, struct problem *problem)
                            "%zu shards in all; a node takes %d", count,
                            RUNTIME_SHARDS_MAX - 1);
     }
+    archive_log_follow(node->store, node->log,
+                       (uint64_t)node->settings.archive_log_max_bytes);
     directory_init(&known);
     status = node_find_shards(node, &known, problem);
     shards = node_list_shards(&known.layout, &count);

@@ -7,12 +7,14 @@
 #include "server/restore/fence.h"
 #include "shard/base/assert.h"
 #include "shard/base/log.h"
+#include "shard/base/memory.h"
 #include "shard/query/message.h"
 #include "shard/replica/document_row.h"
 
 struct copy_pass {
     struct staging *staging; /* NULL: nothing is written */
-    bool stops;              /* at the first page */
+    const struct archive_source *archive;
+    bool stops; /* at the first page */
     uint64_t digest;
 };
 
@@ -43,7 +45,8 @@ static enum status copy_page(void *context, const struct backup_summary *summary
     struct copy_pass *pass = context;
     (void)summary;
     pass->digest = hash64(rows, pass->digest + shard->shard_id);
-    if (pass->staging != NULL && staging_holds(pass->staging, shard->shard_id)) {
+    if (pass->staging != NULL &&
+        archive_source_needs(pass->archive, pass->staging, shard->shard_id)) {
         return copy_rows(pass->staging, shard->shard_id, rows);
     }
     return pass->stops ? STATUS_CANCELLED : STATUS_OK;
@@ -63,16 +66,47 @@ static enum status copy_read(struct backup_source *source, struct copy_pass *pas
     return STATUS_OK;
 }
 
+void backup_source_close(struct backup_source *source)
+{
+    backup_header_close(&source->summary.header);
+    backup_header_close(&source->header);
+    archive_chain_close(&source->archive.chain);
+}
+
+static enum status copy_choose_cut(struct backup_source *source, struct problem *problem)
+{
+    const struct backup_header *backup = &source->summary.header;
+    const struct archive_cut *end = &source->archive.chain.end;
+    TRY(archive_source_open(&source->archive, source->path, source->until, backup,
+                            problem));
+    backup_header_close(&source->header);
+    if (end->shard_count > 0) {
+        archive_cut_header(end, backup, &source->header);
+    } else {
+        source->header = *backup;
+        source->header.shards =
+            memory_copy(backup->shards, backup->shard_count * sizeof *backup->shards);
+    }
+    return STATUS_OK;
+}
+
 enum status backup_copy_peek(struct backup_source *source, struct problem *problem)
 {
     enum status status = copy_read(source, &(struct copy_pass){.stops = true}, problem);
-    return status == STATUS_CANCELLED ? STATUS_OK : status;
+    TRY(status == STATUS_CANCELLED ? STATUS_OK : status);
+    return copy_choose_cut(source, problem);
 }
 
-enum status backup_copy_verify(struct backup_source *source, struct problem *problem)
+enum status backup_copy_verify(struct backup_source *source,
+                               const struct settings *settings, struct problem *problem)
 {
     log_event(LOG_INFO, "verifying the backup", LOG_STRING("backup", source->path));
-    return copy_read(source, &(struct copy_pass){0}, problem);
+    TRY(copy_read(source, &(struct copy_pass){0}, problem));
+    TRY(copy_choose_cut(source, problem));
+    TRY(archive_source_verify(&source->archive, &source->summary.header, settings,
+                              problem));
+    source->digest ^= source->archive.chain.digest;
+    return STATUS_OK;
 }
 
 static void copy_add_position(Souk__V1__JournalState *journal,
@@ -138,8 +172,12 @@ static enum status copy_await_journal(struct staging *staging,
 
 /* The backup's own rows name the backup before it, which may have been pruned since. */
 static enum status copy_record_origin(struct staging *staging,
-                                      const struct backup_header *header)
+                                      const struct backup_source *source)
 {
+    const struct backup_header *header = &source->summary.header;
+    /* A journal would repeat what the archive has brought, or what --until leaves out. */
+    const bool awaits_journal =
+        source->archive.chain.end.shard_count == 0 && !source->archive.has_until;
     Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
     Souk__V1__VerifiedBackup backup = SOUK__V1__VERIFIED_BACKUP__INIT;
     struct document_stored stored = {.version = 1};
@@ -151,7 +189,9 @@ static enum status copy_record_origin(struct staging *staging,
     backup.restored = true;
     arena_init(&arena, NULL, 0, 0);
     store_batch_init(&batch);
-    enum status status = copy_await_journal(staging, header, &arena, &backup.journal);
+    enum status status =
+        awaits_journal ? copy_await_journal(staging, header, &arena, &backup.journal)
+                       : STATUS_OK;
     bool packed =
         message_pack(&backup.base, &arena, &stored.spec) == STATUS_OK &&
         document_row_put(DOCUMENT_LAST_BACKUP, &stored, &arena, &batch) == STATUS_OK;
@@ -164,28 +204,39 @@ static enum status copy_record_origin(struct staging *staging,
 
 enum status backup_copy(const struct backup_source *source, struct staging *staging)
 {
-    const struct backup_header *header = &source->summary.header;
+    const struct backup_header *header = &source->header;
     struct backup_source again = {.path = source->path};
     TRY(staging_open(staging, header));
-    enum status status =
-        copy_read(&again, &(struct copy_pass){.staging = staging}, staging->problem);
+    enum status status = copy_read(
+        &again, &(struct copy_pass){.staging = staging, .archive = &source->archive},
+        staging->problem);
     backup_header_close(&again.summary.header);
     TRY(status);
-    if (again.digest != source->digest) {
+    if ((again.digest ^ source->archive.chain.digest) != source->digest) {
         return problem_set(
             staging->problem, STATUS_CHECKSUM, "restore",
             "%.160s was replaced after it was verified; run the same command again",
             source->path);
     }
+    TRY(archive_source_replay(&source->archive, &source->summary.header, staging));
     TRY(fence_sources(staging, header, NULL));
-    TRY(copy_record_origin(staging, header));
+    TRY(copy_record_origin(staging, source));
     return staging_seal(staging, header);
 }
 
 void backup_copy_announce(const struct backup_source *source)
 {
+    const struct archive_chain *chain = &source->archive.chain;
+    const struct archive_time restored = archive_time_format(source->header.created_ms);
+    const struct archive_time privacy = archive_time_format(chain->privacy_until_ms);
     log_event(
-        LOG_WARN, "restored as a new cluster; writes made after the backup are missing",
+        LOG_WARN,
+        chain->end.shard_count > 0
+            ? "restored as a new cluster; writes made after restore_time are missing"
+            : "restored as a new cluster; writes made after the backup are missing",
         LOG_I64("backup_time_ms", source->summary.header.created_ms),
-        LOG_STRING("next", "replay the journal, or repeat the erasures made since then"));
+        LOG_STRING("restore_time", restored.text),
+        LOG_STRING("privacy_time", privacy.text),
+        LOG_STRING("next", "repeat the erasures, withdrawals and key revocations "
+                           "made after privacy_time"));
 }

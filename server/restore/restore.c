@@ -12,7 +12,7 @@ static enum status restore_all(struct backup_source *source, struct staging *sta
         TRY(staging_clean(dir, staging->problem));
     }
     TRY(staging_check_empty(dir, NULL, staging->problem));
-    TRY(backup_copy_verify(source, staging->problem));
+    TRY(backup_copy_verify(source, staging->settings, staging->problem));
     log_event(LOG_INFO, "restoring", LOG_U64("mib", source->summary.row_bytes >> 20));
     TRY(backup_copy(source, staging));
     TRY(staging_commit(staging));
@@ -20,14 +20,14 @@ static enum status restore_all(struct backup_source *source, struct staging *sta
     return STATUS_OK;
 }
 
-enum status restore_backup(const struct settings *settings, const char *backup,
-                           bool rewind_time, struct problem *problem)
+enum status restore_backup(const struct settings *settings,
+                           const struct restore_options *options, struct problem *problem)
 {
     struct staging staging = {
-        .settings = settings, .problem = problem, .rewinds = rewind_time};
-    struct backup_source source = {.path = backup};
+        .settings = settings, .problem = problem, .rewinds = options->rewind_time};
+    struct backup_source source = {.path = options->backup, .until = options->until};
     enum status status = restore_all(&source, &staging);
     staging_close(&staging);
-    backup_header_close(&source.summary.header);
+    backup_source_close(&source);
     return status;
 }

@@ -12,15 +12,16 @@
 #include "shard/base/setting.h"
 #include "shard/base/status.h"
 
-/* settings->dir must be empty. Nothing is written unless the whole backup is sound. */
-MUST_USE enum status restore_backup(const struct settings *settings, const char *backup,
-                                    bool rewind_time, struct problem *problem);
-
 struct restore_options {
     const char *backup;
     const char *manifest;
+    const char *until; /* a time; or NULL */
     bool rewind_time;
 };
+/* settings->dir must be empty. Nothing is written unless the whole backup and its archive are sound. */
+MUST_USE enum status restore_backup(const struct settings *settings,
+                                    const struct restore_options *options,
+                                    struct problem *problem);
 /* This node's part in restoring onto the manifest's nodes. It returns when all of them have their
  * shards, or at once if this directory was restored from that backup before. It may leave threads
  * of gRPC behind. */

@@ -164,7 +164,7 @@ static enum status restore_take_plan(struct restore *restore,
 
 static enum status restore_make_plan(struct restore *restore)
 {
-    const struct backup_header *header = &restore->source.summary.header;
+    const struct backup_header *header = &restore->source.header;
     const struct folder_identity identity = staging_identity(header);
     struct directory_node *nodes = memory_zalloc(SPEC_NODES_MAX * sizeof *nodes);
     PB(RestorePlan) plan = SOUK__INTERNAL__V1__RESTORE_PLAN__INIT;
@@ -196,7 +196,7 @@ static enum status restore_make_plan(struct restore *restore)
 
 static enum status restore_copy(struct restore *restore)
 {
-    const struct backup_header *header = &restore->source.summary.header;
+    const struct backup_header *header = &restore->source.header;
     size_t held = 0;
     for (size_t i = 0; i < header->shard_count; i++) {
         held += header->shards[i].shard_id != DIRECTORY_SHARD_ID &&
@@ -332,7 +332,7 @@ static enum status restore_step(struct restore *restore)
 
 static enum status restore_read_manifest(struct restore *restore, const char *path)
 {
-    const struct backup_header *header = &restore->source.summary.header;
+    const struct backup_header *header = &restore->source.header;
     struct layout layout = {0};
     struct shard_map map;
     first_layout(header, &layout);
@@ -362,7 +362,7 @@ static enum status restore_check_restored(const struct restore *restore)
     bool marked = restore_read_file(dir, STAGING_MARK_NAME, &mark);
     encode_u8(&mark, 0);
     bool same = marked && strtoull((const char *)mark.data, NULL, 10) ==
-                              staging_backup_digest(&restore->source.summary.header);
+                              staging_backup_digest(&restore->source.header);
     buffer_close(&mark);
     if (!same) {
         return staging_check_empty(dir, NULL, restore->problem);
@@ -380,9 +380,9 @@ static enum status restore_gather(struct restore *restore)
     const struct settings *settings = restore->settings;
     TRY(staging_clean(settings->dir, restore->problem));
     TRY(staging_check_empty(settings->dir, PLAN_NAME, restore->problem));
-    TRY(backup_copy_verify(&restore->source, restore->problem));
+    TRY(backup_copy_verify(&restore->source, settings, restore->problem));
     restore->terms.backup_digest = restore->source.digest;
-    restore->terms.backup_time_ms = restore->source.summary.header.created_ms;
+    restore->terms.backup_time_ms = restore->source.header.created_ms;
     restore->terms.manifest_digest = manifest_spec_digest(&restore->spec);
     restore->terms.seeds_digest = restore->seeds.digest;
     restore->terms.settings_digest = peers_settings_digest(settings);
@@ -432,6 +432,7 @@ enum status restore_onto_cluster(const struct settings *settings,
     restore->settings = settings;
     restore->problem = problem;
     restore->source.path = options->backup;
+    restore->source.until = options->until;
     restore->staging = (struct staging){.settings = settings,
                                         .problem = problem,
                                         .rewinds = options->rewind_time,
@@ -443,7 +444,7 @@ enum status restore_onto_cluster(const struct settings *settings,
     staging_close(&restore->staging);
     souk__internal__v1__restore_plan__free_unpacked(restore->plan, NULL);
     directory_close(&restore->member.directory);
-    backup_header_close(&restore->source.summary.header);
+    backup_source_close(&restore->source);
     free(restore);
     return status;
 }

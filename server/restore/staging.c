@@ -265,10 +265,7 @@ enum status staging_place(struct staging *staging, const struct backup_shard *sh
     struct store_batch rows;
     struct log_batch log;
     store_batch_init(&rows);
-    meta_descriptor_encode(&value, &descriptor);
-    staging_put_meta(&rows, shard->shard_id, META_DESCRIPTOR, &value);
-    meta_applied_encode(&value, &applied);
-    staging_put_meta(&rows, shard->shard_id, META_APPLIED, &value);
+    meta_rows_put(&rows, &descriptor, &applied);
     if (members.count > 0) {
         raft_members_encode(&members, &value);
         staging_put_meta(&rows, shard->shard_id, META_MEMBERS, &value);

@@ -11,6 +11,7 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/replica/archive_log.h"
 #include "shard/replica/replica.h"
 
 enum {
@@ -81,6 +82,9 @@ static void apply_writer_look_at_disk(struct apply_writer *writer)
     uint64_t hundredth = (space.total_bytes + PERCENT - 1) / PERCENT;
     bool full =
         (space.total_bytes - space.free_bytes) / hundredth >= options->disk_full_percent;
+    writer->room_bytes = full ? 0
+                              : hundredth * options->disk_full_percent -
+                                    (space.total_bytes - space.free_bytes);
     if (full == writer->full) {
         return;
     }
@@ -91,6 +95,16 @@ static void apply_writer_look_at_disk(struct apply_writer *writer)
         LOG_STRING("dir", options->disk_dir), LOG_U64("free_bytes", space.free_bytes),
         LOG_U64("total_bytes", space.total_bytes));
     options->disk_full(options->context, full);
+}
+
+/* The archive gets at most half of the room, so that a dead bucket never stops checkout. */
+static void apply_writer_hold_log(const struct apply_writer *writer, uint64_t held_bytes)
+{
+    const struct apply_writer_options *options = &writer->options;
+    const uint64_t share = writer->room_bytes / 2 + (writer->full ? 0 : held_bytes / 2);
+    archive_log_follow(
+        options->store, options->log,
+        share < options->archive_log_max_bytes ? share : options->archive_log_max_bytes);
 }
 
 static void apply_writer_look(struct apply_writer *writer, uint64_t now_us)
@@ -110,6 +124,10 @@ static void apply_writer_look(struct apply_writer *writer, uint64_t now_us)
         apply_writer_report_persisted(writer);
     }
     apply_writer_look_at_disk(writer);
+    if (now_us >= writer->next_hold_us) {
+        writer->next_hold_us = now_us + (uint64_t)APPLY_WRITER_HOLD_MS * MILLISECOND_US;
+        apply_writer_hold_log(writer, usage.held_bytes);
+    }
     if (now_us >= writer->next_sweep_us) {
         writer->next_sweep_us = now_us + (uint64_t)APPLY_WRITER_SWEEP_MS * MILLISECOND_US;
         enum status status = replica_sweep_ancestors(writer->options.store);
@@ -164,6 +182,7 @@ void apply_writer_start(struct apply_writer *writer,
 {
     memset(writer, 0, sizeof *writer);
     writer->options = *options;
+    writer->room_bytes = UINT64_MAX;
     writer->shard_ids =
         memory_copy(options->shard_ids, options->shard_count * sizeof(uint64_t));
     writer->persisted = memory_zalloc(options->shard_count * sizeof(uint64_t));

@@ -8,7 +8,8 @@
  * The same thread looks, every APPLY_WRITER_LOOK_MS, at what else is slow to ask for: how
  * far the store would survive a crash (then the log may be cut), whether the log has
  * grown so long, or what was written is so old, that the store is to be flushed for it, and
- * how full the disk is. Less often it deletes what nobody needs of retired shards' ledgers.
+ * how full the disk is. Less often it moves the log's hold for the archive, and deletes what nobody
+ * needs of retired shards' ledgers.
  *
  * A job belongs to the writer from apply_writer_post until `written` is called.
  */
@@ -30,7 +31,8 @@ enum {
     /* After so many looks without a job, only every so many-th reads the persisted indexes. */
     APPLY_WRITER_IDLE_LOOKS = 8,
     APPLY_WRITER_SWEEP_MS = 10000,
-    APPLY_WRITER_RETRY_MS = 2, /* after OVERLOADED */
+    APPLY_WRITER_HOLD_MS = 1000, /* between updates of the log's hold for the archive */
+    APPLY_WRITER_RETRY_MS = 2,   /* after OVERLOADED */
     /* Live segments of the log above which the store is flushed so that it can be cut. */
     APPLY_WRITER_LOG_SEGMENTS_MAX = 8,
 };
@@ -52,6 +54,7 @@ struct apply_writer_options {
     const char *disk_dir; /* or NULL; borrowed */
     struct file_system *files;
     unsigned disk_full_percent;
+    uint64_t archive_log_max_bytes;
     uint64_t persist_interval_us; /* the store is flushed so long after a write */
     /* Called on the writer's thread: a crash now would leave this applied index. */
     void (*persisted)(void *context, uint64_t shard_id, uint64_t index);
@@ -70,6 +73,8 @@ struct apply_writer {
     bool full;             /* the writer's, as those below */
     uint64_t next_look_us; /* 0: never looked */
     uint64_t next_sweep_us;
+    uint64_t next_hold_us;
+    uint64_t room_bytes; /* until the disk counts as full */
     uint64_t idle_looks;
     uint64_t unflushed_from_us; /* the oldest write that no flush has covered; 0: none */
     pthread_t thread;

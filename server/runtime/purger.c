@@ -213,8 +213,14 @@ static bool purger_pause(struct purger *purger, const char *waiting_for,
 static bool purger_clean_log(struct purger *purger)
 {
     uint64_t polls = 0, flush_at = PURGER_FLUSH_POLLS;
+    const uint64_t since_us =
+        purger->taken_us != 0 ? purger->taken_us : system_clock_monotonic_us();
+    /* The last quarter of the time is for the compaction. */
+    const uint64_t wait_us =
+        (uint64_t)purger->runtime->settings->erase_purge_s * PURGER_US_PER_S / 4 * 3;
     purger->log = (struct log_purge){0};
     for (;;) {
+        purger->log.breaks_hold = system_clock_monotonic_us() - since_us >= wait_us;
         log_writer_post_errand(&purger->runtime->log_writer, &purger->errand);
         purger_await_step(purger);
         if (purger->log.done) {
@@ -224,7 +230,9 @@ static bool purger_clean_log(struct purger *purger)
         if (!purger_pause(
                 purger,
                 failed ? "disk space for a new log segment"
-                       : "log entries to be committed, stored and sent to followers",
+                : purger->log.held
+                    ? "souk backup archive to store the log"
+                    : "log entries to be committed, stored and sent to followers",
                 failed || purger->log.waiting ? PURGER_POLL_MS : 0)) {
             return false;
         }

@@ -11,6 +11,7 @@
 #include "shard/base/log.h"
 #include "shard/base/memory.h"
 #include "shard/base/metric.h"
+#include "shard/replica/archive_log.h"
 
 struct replica_options runtime_replica_options(const struct runtime *runtime,
                                                const struct runtime_shard *shard)
@@ -383,7 +384,8 @@ static enum status runtime_keep_log(const struct runtime_options *options,
     for (size_t i = 0; i < options->shard_count; i++) {
         replica_ids[i] = options->shards[i].replica_id;
     }
-    enum status status = log_store_keep(options->log, replica_ids, options->shard_count);
+    enum status status =
+        archive_log_keep(options->store, options->log, replica_ids, options->shard_count);
     free(replica_ids);
     return status == STATUS_OK || status == STATUS_DISK_FULL
                ? STATUS_OK /* or at the next start */

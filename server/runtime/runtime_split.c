@@ -102,7 +102,8 @@ static void split_convert(struct runtime_split *split, struct store_batch *activ
     enum status status = replica_split_prepare(
         runtime->options.store, &split->directory,
         (struct replica_split_node){runtime->options.node_id, runtime->options.hash_seed,
-                                    split_write_stage, split, activity},
+                                    split_write_stage, split, activity,
+                                    runtime->options.log},
         split->parent->shard_id, rows);
     if (status != STATUS_OK) {
         runtime_fail("split", "the rows of a retired shard cannot be read", status);

@@ -22,9 +22,11 @@
 #include "shard/placement/directory.h"
 
 struct key_cache;
+struct log_store;
 struct rpc_server;
 struct rpc_call_record;
 struct scrubber;
+struct store;
 
 enum {
     SERVICE_CLUSTER_ID_BYTES = 16,
@@ -50,6 +52,9 @@ struct service_options {
     struct runtime *runtime;
     struct key_cache *keys;
     struct scrubber *scrubber;
+    struct store *store; /* these two are only read, for the archive */
+    struct log_store *log;
+    uint64_t settings_digest; /* peers_settings_digest */
     uint8_t cluster_id[SERVICE_CLUSTER_ID_BYTES];
     uint64_t pseudonym_mask; /* as in folder_identity */
     struct cluster_secrets secrets;

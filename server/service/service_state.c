@@ -6,6 +6,8 @@
 #include <sys/random.h>
 
 #include "server/runtime/system_clock.h"
+#include "server/service/pseudonym.h"
+#include "shard/backup/backup_format.h"
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/identifier.h"
@@ -30,21 +32,25 @@ void service_pseudonym_id(const struct service *service,
     store_le64(out_id, load_le64(out_id) ^ service->options.pseudonym_mask);
 }
 
-/* A store without a pseudonym secret stretches its cluster id and hash seed to one. */
+uint32_t service_store_id(const struct service *service)
+{
+    struct backup_header header = {0};
+    service_pseudonym_id(service, header.pseudonym_id);
+    return backup_header_store(&header);
+}
+
+uint64_t service_timeline(const struct service *service)
+{
+    return service->options.pseudonym_mask != 0 ? backup_timeline(service->cluster_id)
+                                                : 0;
+}
+
 void service_make_pseudonym_key(struct service *service)
 {
-    struct secret secret = service->options.secrets.pseudonym;
-    if (!secret_is_set(&secret)) {
-        struct slice label = slice_from_string("souk pseudonym v1");
-        uint8_t material[SERVICE_CLUSTER_ID_BYTES + 8];
-        struct mac_key stretch;
-        service_pseudonym_id(service, material);
-        store_be64(material + SERVICE_CLUSTER_ID_BYTES, service->map->hash_seed);
-        mac_key_init(&stretch, slice_of(material, sizeof material));
-        mac_compute(&stretch, label.data[0], slice_of(label.data + 1, label.size - 1),
-                    secret.bytes);
-    }
-    mac_key_init(&service->pseudonym_key, slice_of(secret.bytes, SECRET_BYTES));
+    uint8_t id[SERVICE_CLUSTER_ID_BYTES];
+    service_pseudonym_id(service, id);
+    pseudonym_key_init(&service->pseudonym_key, &service->options.secrets.pseudonym, id,
+                       service->map->hash_seed);
 }
 
 struct hash128 service_pseudonym(const struct service *service, enum service_actor kind,
@@ -58,16 +64,7 @@ struct hash128 service_pseudonym(const struct service *service, enum service_act
 void service_seal(const struct service *service, uint64_t hash, uint8_t *bytes,
                   size_t size)
 {
-    uint8_t block[sizeof hash + 1], stream[MAC_BYTES];
-    store_be64(block, hash);
-    for (size_t i = 0; i < size; i++) {
-        if (i % MAC_BYTES == 0) {
-            block[sizeof hash] = (uint8_t)(i / MAC_BYTES);
-            mac_compute(&service->pseudonym_key, 's', slice_of(block, sizeof block),
-                        stream);
-        }
-        bytes[i] ^= stream[i % MAC_BYTES];
-    }
+    pseudonym_seal(&service->pseudonym_key, hash, bytes, size);
 }
 
 uint64_t service_nonce(void)

@@ -101,6 +101,10 @@ struct hash128 service_pseudonym(const struct service *service, enum service_act
  * routing hash. */
 void service_seal(const struct service *service, uint64_t hash, uint8_t *bytes,
                   size_t size);
+/* STORE in the names of this cluster's backups. */
+uint32_t service_store_id(const struct service *service);
+/* As BeginBackupResponse.timeline. */
+uint64_t service_timeline(const struct service *service);
 /* 64 bits nobody can foresee. */
 uint64_t service_nonce(void);
 struct moment service_now(void);

@@ -107,6 +107,7 @@ static void backup_reply(struct backup_run *run, struct moment now)
     }
     response.pause_ms =
         (uint32_t)((now.monotonic_us - run->started.monotonic_us + 999) / 1000);
+    response.timeline = service_timeline(service);
     log_event(LOG_INFO, "backup started", LOG_U64("pause_ms", response.pause_ms));
     edge_reply(&run->edge, NULL, &response.base);
 }

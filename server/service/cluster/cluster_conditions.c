@@ -343,11 +343,17 @@ static void node_answer_end(struct runtime_task *task, struct moment now)
     call->done(call);
 }
 
+bool cluster_question_is(const struct shard_call *call, const char *prefix)
+{
+    size_t size = strlen(prefix);
+    return call->question.size >= size && memcmp(call->question.data, prefix, size) == 0;
+}
+
 bool cluster_answer_node(struct service *service, struct shard_call *call,
                          const char *prefix, cluster_node_answer *answer)
 {
     size_t size = strlen(prefix);
-    if (call->question.size < size || memcmp(call->question.data, prefix, size) != 0) {
+    if (!cluster_question_is(call, prefix)) {
         return false;
     }
     call->status = answer(
@@ -439,6 +445,19 @@ static void survey_journal(struct conditions *list, const struct service *servic
     }
 }
 
+static void survey_archive(struct conditions *list, const struct service *service)
+{
+    const int64_t stored_s = last_backup_archived_s(service->last_backup);
+    const long long age_s = service_now().wall_ms / 1000 - stored_s;
+    list->node_id = 0;
+    if (stored_s != 0 && age_s > CONDITIONS_JOURNAL_AGE_S) {
+        conditions_add(list, "ARCHIVE_OLD", false,
+                       "a restore would lose the last %lld min; check the service that "
+                       "runs souk backup archive",
+                       age_s / 60);
+    }
+}
+
 static void survey_reply(struct edge_many *many)
 {
     struct conditions list;
@@ -449,6 +468,7 @@ static void survey_reply(struct edge_many *many)
     }
     survey_backups(&list, many->edge.service);
     survey_journal(&list, many->edge.service);
+    survey_archive(&list, many->edge.service);
     if (list.reply.failed) {
         edge_fail_memory(&many->edge);
     } else {
@@ -464,19 +484,25 @@ static void survey_nodes_known(struct edge_many *many)
                       survey_reply);
 }
 
+struct slice cluster_question(const char *prefix, const ProtobufCMessage *message,
+                              struct arena *arena)
+{
+    size_t size = strlen(prefix);
+    uint8_t *bytes = arena_alloc(
+        arena,
+        size + 1 + (message != NULL ? protobuf_c_message_get_packed_size(message) : 0));
+    memcpy(bytes, prefix, size + 1);
+    size += message != NULL ? protobuf_c_message_pack(message, bytes + size) : 0;
+    return slice_of(bytes, size);
+}
+
 void cluster_ask_nodes(struct edge_many *many, const char *prefix,
                        const ProtobufCMessage *message,
                        const ProtobufCMessageDescriptor *response_type,
                        uint64_t wait_max_us, edge_many_finish *finish)
 {
     struct scatter *scatter = &many->scatter;
-    size_t size = strlen(prefix);
-    uint8_t *bytes = arena_alloc(
-        scatter->arena,
-        size + 1 + (message != NULL ? protobuf_c_message_get_packed_size(message) : 0));
-    memcpy(bytes, prefix, size + 1);
-    size += message != NULL ? protobuf_c_message_pack(message, bytes + size) : 0;
-    const struct slice question = slice_of(bytes, size);
+    const struct slice question = cluster_question(prefix, message, scatter->arena);
     uint64_t wait_us = (uint64_t)rpc_call_time_left_us(many->edge.rpc) / 2;
     struct directory directory;
     enum status status =

@@ -25,6 +25,7 @@ struct last_backup {
     pthread_mutex_t lock;
     struct buffer packed; /* a VerifiedBackup */
     _Atomic(bool) awaits_replay;
+    _Atomic(int64_t) archived_s;
 };
 
 Souk__V1__VerifiedBackup *last_backup_document(struct slice packed, struct arena *arena)
@@ -44,16 +45,36 @@ static Souk__V1__VerifiedBackup *last_backup_decode(struct slice packed,
     return backup != NULL && backup->create_time != NULL ? backup : NULL;
 }
 
-static Souk__V1__JournalState *last_backup_journal(struct slice packed,
-                                                   struct arena *arena)
-{
-    const Souk__V1__VerifiedBackup *backup = last_backup_document(packed, arena);
-    return backup != NULL ? backup->journal : NULL;
-}
-
 bool service_awaits_replay(const struct service *service)
 {
     return service->last_backup->awaits_replay;
+}
+
+int64_t last_backup_archived_s(const struct last_backup *last)
+{
+    return last->archived_s;
+}
+
+static int64_t last_backup_seconds(const Google__Protobuf__Timestamp *time)
+{
+    return time != NULL ? time->seconds : 0;
+}
+
+static void last_backup_publish(struct last_backup *last,
+                                const Souk__V1__VerifiedBackup *document)
+{
+    const Souk__V1__JournalState *journal = document->journal;
+    const int64_t journaled_s = last_backup_seconds(journal ? journal->ship_time : NULL),
+                  archived_s = last_backup_seconds(
+                      document->archive ? document->archive->ship_time : NULL);
+    last->awaits_replay = journal != NULL && journal->replay_pending;
+    last->archived_s = archived_s;
+    metric_gauge_set(METRIC_BACKUP_VERIFIED, last_backup_seconds(document->create_time));
+    /* Either one that falls behind raises the alert. */
+    metric_gauge_set(METRIC_JOURNAL_SHIPPED,
+                     archived_s != 0 && (journaled_s == 0 || archived_s < journaled_s)
+                         ? archived_s
+                         : journaled_s);
 }
 
 static void last_backup_changed(struct document_watch *watch,
@@ -64,19 +85,15 @@ static void last_backup_changed(struct document_watch *watch,
     struct arena arena;
     arena_init(&arena, NULL, 0, 0);
     if (document_row_decode(buffer_slice(&row->bytes), &arena, &stored) == STATUS_OK) {
-        const Souk__V1__VerifiedBackup *backup = last_backup_decode(stored.spec, &arena);
+        const Souk__V1__VerifiedBackup *document =
+            last_backup_document(stored.spec, &arena);
         pthread_mutex_lock(&last->lock);
         buffer_clear(&last->packed);
         buffer_append_slice(&last->packed, stored.spec);
         pthread_mutex_unlock(&last->lock);
-        metric_gauge_set(METRIC_BACKUP_VERIFIED,
-                         backup != NULL ? backup->create_time->seconds : 0);
-        const Souk__V1__JournalState *journal = last_backup_journal(stored.spec, &arena);
-        last->awaits_replay = journal != NULL && journal->replay_pending;
-        metric_gauge_set(METRIC_JOURNAL_SHIPPED,
-                         journal != NULL && journal->ship_time != NULL
-                             ? journal->ship_time->seconds
-                             : 0);
+        if (document != NULL) {
+            last_backup_publish(last, document);
+        }
     }
     arena_close(&arena);
 }
@@ -108,7 +125,11 @@ Souk__V1__VerifiedBackup *last_backup_get(struct last_backup *last, struct arena
     pthread_mutex_lock(&last->lock);
     struct slice packed = arena_slice(arena, buffer_slice(&last->packed));
     pthread_mutex_unlock(&last->lock);
-    return last_backup_decode(packed, arena);
+    Souk__V1__VerifiedBackup *backup = last_backup_decode(packed, arena);
+    if (backup != NULL && backup->archive != NULL) {
+        backup->archive->cut = (ProtobufCBinaryData){0};
+    }
+    return backup;
 }
 
 /* --- RecordBackup ----------------------------------------------------------------------- */
@@ -140,7 +161,11 @@ static enum status record_edit(struct document_change *change, struct slice spec
     if (call->newest == NULL || record_in_future(call->newest->create_time) ||
         record_time_ms(call->newest->create_time) <
             record_time_ms(call->given.create_time)) {
-        call->given.journal = last_backup_journal(spec, call->edge.arena);
+        const Souk__V1__VerifiedBackup *before =
+            last_backup_document(spec, call->edge.arena);
+        TRY(before != NULL ? STATUS_OK : STATUS_TOO_LARGE);
+        call->given.journal = before->journal;
+        call->given.archive = before->archive;
         call->newest = &call->given;
         *out_next = &call->given.base;
     }

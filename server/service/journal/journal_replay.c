@@ -11,6 +11,7 @@
 #include "server/service/journal/journal_buyer.h"
 #include "shard/base/journal_page.h"
 #include "shard/base/log.h"
+#include "shard/customer/privacy_feed.h"
 #include "shard/inventory/journal.h"
 #include "shard/inventory/order_restate.h"
 #include "shard/replica/command.h"
@@ -118,34 +119,6 @@ static enum status replay_fill_stock(struct shard_request *part, void *user)
     return command_encode_sku(&command, part->arena, shard_request_commands(part, 1));
 }
 
-static struct customer_command privacy_command(const struct journal_change *change,
-                                               struct slice id)
-{
-    const bool deletes = change->kind == JOURNAL_PROFILE_DELETION;
-    const uint8_t purposes = deletes ? 0 : (uint8_t)change->number;
-    if (change->kind == JOURNAL_ERASURE) {
-        return (struct customer_command){.kind = CUSTOMER_ERASE,
-                                         .erased_ms = (int64_t)change->number,
-                                         .erase.customer = change->id};
-    }
-    if (change->kind == JOURNAL_WITHDRAWAL) {
-        return (struct customer_command){
-            .kind = CUSTOMER_UPSERT,
-            .upsert = customer_withdrawal(change->id, id, purposes)};
-    }
-    return (struct customer_command){.kind = CUSTOMER_PERSONA,
-                                     .erased_ms = deletes ? (int64_t)change->number : 0,
-                                     .persona = {.op = change->kind == JOURNAL_UNLINK
-                                                           ? PERSONA_UNLINK
-                                                       : deletes ? PERSONA_PROFILE_DELETE
-                                                                 : PERSONA_CONSENT,
-                                                 .actor = change->id,
-                                                 .other = change->other,
-                                                 .withdrawn = purposes,
-                                                 .purposes = purposes,
-                                                 .actor_id = id}};
-}
-
 static enum status replay_fill_privacy(struct shard_request *part, void *user)
 {
     const struct journal_replay *replay = user;
@@ -156,7 +129,7 @@ static enum status replay_fill_privacy(struct shard_request *part, void *user)
         const struct slice id = arena_slice(arena, change->body);
         service_seal(replay->edge.service, change->id.low, (uint8_t *)(uintptr_t)id.data,
                      id.size);
-        struct customer_command command = privacy_command(change, id);
+        struct customer_command command = privacy_change_command(change, id);
         command.identity = (struct customer_identity){
             .kind = CUSTOMER_IDENTITY_REQUEST,
             .anchor = change->id.high,

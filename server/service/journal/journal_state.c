@@ -7,7 +7,6 @@
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/last_backup.h"
 #include "server/service/convert/check.h"
-#include "shard/backup/backup_format.h"
 
 #define JOURNAL_CHANGE(name) SOUK__V1__RECORD_JOURNAL_REQUEST__CHANGE_##name
 
@@ -59,12 +58,10 @@ static void update_reply(struct confirm *confirm)
 {
     struct journal_update *update = CONTAINER_OF(confirm, struct journal_update, confirm);
     Souk__V1__RecordJournalResponse response = SOUK__V1__RECORD_JOURNAL_RESPONSE__INIT;
-    struct backup_header header = {0};
-    service_pseudonym_id(update->edge.service, header.pseudonym_id);
     response.journal = update->document->journal;
     response.backup_time = update->document->create_time;
     response.cluster_id = update->edge.service->cluster_id;
-    response.store = backup_header_store(&header);
+    response.store = service_store_id(update->edge.service);
     edge_reply(&update->edge, NULL, &response.base);
 }
 

@@ -13,6 +13,7 @@
 #include "proto/souk/v1/recommend.pb-c.h"
 #include "proto/souk/v1/stock.pb-c.h"
 #include "server/coordinator/hedge.h"
+#include "server/service/archive/archive_read.h"
 #include "server/service/call/location_repair.h"
 #include "server/service/call/service_private.h"
 #include "server/service/cluster/last_backup.h"
@@ -50,7 +51,8 @@ static void service_close_own(struct service *service)
 static void service_desk_serve(void *service, struct shard_call *call)
 {
     if (!purge_desk_serve(service, call) && !scrub_desk_serve(service, call) &&
-        !conditions_desk_serve(service, call) && !history_desk_serve(service, call)) {
+        !conditions_desk_serve(service, call) && !history_desk_serve(service, call) &&
+        !archive_desk_serve(service, call)) {
         answer_desk_serve(service, call);
     }
 }

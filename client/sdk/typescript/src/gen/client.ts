@@ -12,6 +12,9 @@ import * as v1 from "./v1.js";
 const beginBackup = { path: "/souk.v1.BackupService/BeginBackup", request: v1.BeginBackupRequestSchema, response: v1.BeginBackupResponseSchema, key: "", keyList: "", failures: "" };
 const readBackup = { path: "/souk.v1.BackupService/ReadBackup", request: v1.ReadBackupRequestSchema, response: v1.ReadBackupResponseSchema, key: "", keyList: "", failures: "" };
 const recordBackup = { path: "/souk.v1.BackupService/RecordBackup", request: v1.RecordBackupRequestSchema, response: v1.RecordBackupResponseSchema, key: "", keyList: "", failures: "" };
+const cutArchive = { path: "/souk.v1.BackupService/CutArchive", request: v1.CutArchiveRequestSchema, response: v1.CutArchiveResponseSchema, key: "", keyList: "", failures: "" };
+const readArchive = { path: "/souk.v1.BackupService/ReadArchive", request: v1.ReadArchiveRequestSchema, response: v1.ReadArchiveResponseSchema, key: "", keyList: "", failures: "" };
+const recordArchive = { path: "/souk.v1.BackupService/RecordArchive", request: v1.RecordArchiveRequestSchema, response: v1.RecordArchiveResponseSchema, key: "", keyList: "", failures: "" };
 const readJournal = { path: "/souk.v1.BackupService/ReadJournal", request: v1.ReadJournalRequestSchema, response: v1.ReadJournalResponseSchema, key: "", keyList: "", failures: "" };
 const recordJournal = { path: "/souk.v1.BackupService/RecordJournal", request: v1.RecordJournalRequestSchema, response: v1.RecordJournalResponseSchema, key: "", keyList: "", failures: "" };
 const replayJournal = { path: "/souk.v1.BackupService/ReplayJournal", request: v1.ReplayJournalRequestSchema, response: v1.ReplayJournalResponseSchema, key: "", keyList: "", failures: "" };
@@ -171,6 +174,12 @@ export class Client {
   readBackup(request: MessageInitShape<typeof v1.ReadBackupRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ReadBackupResponse> { return this.#core.call(readBackup, request, options); }
   /** RecordBackup tells the cluster that a backup has been stored and read back. `souk backup run` calls it. It is idempotent, and a backup older than the recorded one changes nothing. Needs feature level 3. */
   recordBackup(request: MessageInitShape<typeof v1.RecordBackupRequestSchema> = {}, options: CallOptions = {}): Promise<v1.RecordBackupResponse> { return this.#core.call(recordBackup, request, options); }
+  /** CutArchive pauses writes for some milliseconds, and returns the log position of every shard at one moment. `souk backup archive` calls it and the next two. Fails with SHARD_MOVING while a shard has no leader or is being split; call it again. All three need feature level 4, and release 0.5 on every node. */
+  cutArchive(request: MessageInitShape<typeof v1.CutArchiveRequestSchema> = {}, options: CallOptions = {}): Promise<v1.CutArchiveResponse> { return this.#core.call(cutArchive, request, options); }
+  /** ReadArchive returns one page of a shard's committed log entries, from any node that has them. Fails with RESUME_POINT_COMPACTED if no node has them any more, and with QUORUM_LOST if a silent node may. */
+  readArchive(request: MessageInitShape<typeof v1.ReadArchiveRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ReadArchiveResponse> { return this.#core.call(readArchive, request, options); }
+  /** RecordArchive changes what the cluster knows about its archive, and returns that. The nodes keep their logs from the recorded cut on. It is idempotent, and a cut older than the recorded one changes nothing. */
+  recordArchive(request: MessageInitShape<typeof v1.RecordArchiveRequestSchema> = {}, options: CallOptions = {}): Promise<v1.RecordArchiveResponse> { return this.#core.call(recordArchive, request, options); }
   /** ReadJournal returns one page of the changes after a position, for `souk backup journal`. Fails with RESUME_POINT_COMPACTED if they are no longer kept. Needs feature level 4, as do the next two. */
   readJournal(request: MessageInitShape<typeof v1.ReadJournalRequestSchema> = {}, options: CallOptions = {}): Promise<v1.ReadJournalResponse> { return this.#core.call(readJournal, request, options); }
   /** RecordJournal changes what the cluster knows about its journal, and returns that. It is idempotent. */
