@@ -8,6 +8,22 @@
 
 #define NAME_TIME "souk-%Y%m%dT%H%M%S"
 
+struct timeline_text timeline_format(uint64_t timeline)
+{
+    struct timeline_text out = {"original"};
+    if (timeline != 0) {
+        (void)snprintf(out.text, sizeof out.text, "%016llx",
+                       (unsigned long long)timeline);
+    }
+    return out;
+}
+
+bool timeline_parse(const char *text, uint64_t *out_timeline)
+{
+    *out_timeline = strtoull(text, NULL, 16);
+    return strcmp(timeline_format(*out_timeline).text, text) == 0;
+}
+
 void backup_name_format(const struct backup_name *name,
                         char out[static BACKUP_NAME_BYTES])
 {
@@ -15,8 +31,10 @@ void backup_name_format(const struct backup_name *name,
     struct tm time = {0};
     (void)gmtime_r(&seconds, &time);
     size_t size = strftime(out, BACKUP_NAME_BYTES, NAME_TIME, &time);
-    (void)snprintf(out + size, BACKUP_NAME_BYTES - size, ".%03dZ-%08x.souk%s",
+    (void)snprintf(out + size, BACKUP_NAME_BYTES - size, ".%03dZ-%08x%s%s.souk%s",
                    (int)(name->created_ms % 1000), name->store,
+                   name->timeline != 0 ? "-" : "",
+                   name->timeline != 0 ? timeline_format(name->timeline).text : "",
                    name->partial ? BACKUP_PARTIAL : "");
 }
 
@@ -34,6 +52,7 @@ bool backup_name_parse(const char *text, struct backup_name *out_name)
         return false;
     }
     name.store = (uint32_t)strtoul(rest + 2, &rest, 16);
+    name.timeline = *rest == '-' ? strtoull(rest + 1, &rest, 16) : 0;
     name.partial = strcmp(rest, ".souk" BACKUP_PARTIAL) == 0;
     backup_name_format(&name, again);
     *out_name = name;
@@ -68,7 +87,8 @@ struct backup_entry *backup_entries_prune(struct backup_entry *entries, size_t c
         struct backup_entry *entry = &entries[i];
         const struct backup_name *name = &entry->name;
         entry->pruned = false;
-        if (name->store != own->store || name->created_ms >= own->created_ms) {
+        if (!backup_name_same_timeline(name, own) ||
+            name->created_ms >= own->created_ms) {
             continue;
         }
         if (name->partial) {

@@ -4,6 +4,7 @@
  *
  *     souk-20260301T020000.123Z-1a2b3c4d.souk            the time of the cut, and the store
  *     souk-20260301T020000.123Z-1a2b3c4d.souk.partial    until it has been read back
+ *     souk-20260301T020000.123Z-1a2b3c4d-0f1e2d3c4b5a6978.souk    of a restored cluster, with its timeline
  */
 #ifndef SOUK_CLIENT_CLI_BACKUP_BACKUP_NAME_H
 #define SOUK_CLIENT_CLI_BACKUP_BACKUP_NAME_H
@@ -15,7 +16,7 @@
 #define BACKUP_PARTIAL ".partial"
 
 enum {
-    BACKUP_NAME_BYTES = 64,
+    BACKUP_NAME_BYTES = 72,
     BACKUP_PARTIAL_KEPT_MS = 24 * 3600 * 1000, /* another run may still be reading it */
 };
 
@@ -23,7 +24,21 @@ struct backup_name {
     int64_t created_ms;
     uint32_t store; /* backup_header_store */
     bool partial;
+    uint64_t timeline; /* 0: the store's first cluster */
 };
+
+struct timeline_text {
+    char text[sizeof "0f1e2d3c4b5a6978"];
+};
+/* Timeline 0 is "original". */
+struct timeline_text timeline_format(uint64_t timeline);
+bool timeline_parse(const char *text, uint64_t *out_timeline);
+
+static inline bool backup_name_same_timeline(const struct backup_name *a,
+                                             const struct backup_name *b)
+{
+    return a->store == b->store && a->timeline == b->timeline;
+}
 
 enum backup_health {
     BACKUP_UNREAD,
@@ -52,7 +67,7 @@ bool backup_name_parse(const char *text, struct backup_name *out_name);
 void backup_entries_sort(struct backup_entry *entries, size_t count);
 /*
  * Marks what the run that stored `own` deletes among sorted entries: abandoned uploads, and the
- * backups of its store that are older than the `keep` newest usable ones. It never marks a later
+ * backups of its timeline that are older than the `keep` newest usable ones. It never marks a later
  * one, so that two runs cannot delete each other's.
  *
  * The marks are final once it returns NULL. Otherwise read the returned entry, set its health and

@@ -141,7 +141,10 @@ static enum status list_remote(const char *remote, struct location_listing *list
             room = listing_add(listing, name, bytes);
         }
     }
-    return rclone_finish(&rclone, problem);
+    TRY(rclone_finish(&rclone, problem));
+    /* The bucket exists, so an upload need not try to create it, which takes another right. */
+    (void)setenv("RCLONE_S3_NO_CHECK_BUCKET", "true", 0);
+    return STATUS_OK;
 }
 
 enum status location_list(const struct location *location, const char *wanted,
@@ -234,11 +237,36 @@ void location_abort(struct location_file *file)
     }
 }
 
+bool location_copy_stream(FILE *from, FILE *to)
+{
+    char block[BUFSIZ];
+    for (size_t size = sizeof block; size == sizeof block;) {
+        size = fwrite(block, 1, fread(block, 1, sizeof block, from), to);
+    }
+    return !ferror(from) && !ferror(to) && fflush(to) == 0;
+}
+
 static enum status location_run(const char *const *words, struct problem *problem)
 {
     struct rclone rclone;
     TRY(rclone_start(&rclone, words, true, problem));
     return rclone_finish(&rclone, problem);
+}
+
+/* In a bucket a move is a copy and a deletion, and the bucket may forbid the second. */
+static enum status location_move(const char *source, const char *target,
+                                 struct problem *problem)
+{
+    struct problem ignored;
+    const enum status status = location_run(
+        (const char *const[]){"moveto", "--", source, target, NULL}, problem);
+    if (status == STATUS_OK ||
+        location_run((const char *const[]){"copyto", "--", source, target, NULL},
+                     &ignored) != STATUS_OK) {
+        return status;
+    }
+    (void)fprintf(stderr, "warning: %s stays: %s\n", source, problem->message);
+    return STATUS_OK;
 }
 
 enum status location_rename(const struct location *location, const char *from,
@@ -248,8 +276,7 @@ enum status location_rename(const struct location *location, const char *from,
     location_path(location, from, source);
     location_path(location, to, target);
     if (location->remote != NULL) {
-        return location_run((const char *const[]){"moveto", "--", source, target, NULL},
-                            problem);
+        return location_move(source, target, problem);
     }
     int directory = open(location->text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     enum status status =

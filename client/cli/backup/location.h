@@ -7,6 +7,7 @@
 
 #include "client/cli/backup/backup_name.h"
 #include "client/cli/backup/rclone.h"
+#include "shard/base/buffer.h"
 
 enum {
     LOCATION_ENTRIES_MAX = 1000 * 1000,
@@ -63,5 +64,36 @@ MUST_USE enum status location_remove(const struct location *location, const char
                                      struct problem *problem);
 /* Removes an unfinished file if it can. */
 void location_discard(const struct location *location, const char *name);
+
+/* False: see errno. */
+bool location_copy_stream(FILE *from, FILE *to);
+
+/* --- In bulk (location_bulk.c) ------------------------------------------------------------ */
+
+/* Zeroed at first. */
+struct location_names {
+    struct buffer text;
+    size_t count;
+};
+void location_names_add(struct location_names *names, const char *name);
+void location_names_close(struct location_names *names);
+
+MUST_USE enum status location_remove_all(const struct location *location,
+                                         const struct location_names *names,
+                                         struct problem *problem);
+
+struct location_copy {
+    const char *dir; /* the local directory that has the files */
+    char scratch[PATH_MAX];
+};
+/* Copies the files to `target`. Without one, a remote's files go to a temporary directory and a directory's
+ * stay where they are. A file that a remote lacks is left out. Close the copy whatever the status. */
+MUST_USE enum status location_fetch_all(const struct location *location,
+                                        const struct location_names *names,
+                                        const char *target,
+                                        struct location_copy *out_copy,
+                                        struct problem *problem);
+/* Deletes a temporary directory. */
+void location_copy_close(struct location_copy *copy);
 
 #endif

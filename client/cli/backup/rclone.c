@@ -73,26 +73,53 @@ enum status rclone_start(struct rclone *rclone, const char *const *words, bool w
                        strerror(error));
 }
 
-/* The last line of the log, without the date and level before it. */
-static const char *rclone_last_message(int log,
-                                       char text[static RCLONE_LOG_TAIL_BYTES + 1])
+/* Removes each `label` and the value after it. */
+static void rclone_drop_values(char *message, const char *label)
 {
-    off_t end = lseek(log, 0, SEEK_END);
-    ssize_t size = pread(log, text, RCLONE_LOG_TAIL_BYTES,
-                         end > RCLONE_LOG_TAIL_BYTES ? end - RCLONE_LOG_TAIL_BYTES : 0);
+    for (char *found; (found = strstr(message, label)) != NULL;) {
+        const char *rest = found + strlen(label);
+        rest += strcspn(rest, ", ");
+        memmove(found, rest, strlen(rest) + 1);
+    }
+}
+
+static char *rclone_read_log(int log, off_t offset,
+                             char text[static RCLONE_LOG_TAIL_BYTES + 1])
+{
+    ssize_t size = pread(log, text, RCLONE_LOG_TAIL_BYTES, offset > 0 ? offset : 0);
     while (size > 0 && text[size - 1] == '\n') {
         size--;
     }
     text[size > 0 ? size : 0] = '\0';
-    char *line = strrchr(text, '\n');
-    line = line != NULL ? line + 1 : text;
-    for (char *c = line; *c != '\0'; c++) {
-        if (*c < ' ' || *c > '~') {
-            *c = '?';
-        }
+    return text;
+}
+
+/* The first error has the cause, and the last line may only count errors. A record begins with a date, and
+ * further lines of it do not. */
+static const char *rclone_cause(int log, char text[static RCLONE_LOG_TAIL_BYTES + 1])
+{
+    static const char *const ids[] = {
+        ", request id: ", ", host id: ", ", RequestID: ", ", HostID: "};
+    char *message = strstr(rclone_read_log(log, 0, text), "ERROR : ");
+    if (message != NULL) {
+        message += strlen("ERROR : ");
+        message += strspn(message, ": ");
+    } else {
+        rclone_read_log(log, lseek(log, 0, SEEK_END) - RCLONE_LOG_TAIL_BYTES, text);
+        char *line = strrchr(text, '\n');
+        message = strstr(text, "Failed to ");
+        message = message != NULL ? message : line != NULL ? line + 1 : text;
     }
-    const char *failed = strstr(line, "Failed to ");
-    const char *message = failed != NULL ? failed : line;
+    for (char *c = message; *c != '\0'; c++) {
+        if (*c == '\n' && c[1] >= '0' && c[1] <= '9') {
+            *c = '\0';
+            break;
+        }
+        *c = *c == '\n' || *c == '\t' ? (char)' ' : *c < ' ' || *c > '~' ? (char)'?' : *c;
+    }
+    for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
+        rclone_drop_values(message, ids[i]);
+    }
     size_t length = strlen(message);
     return length > RCLONE_MESSAGE_BYTES ? message + length - RCLONE_MESSAGE_BYTES
                                          : message;
@@ -114,7 +141,7 @@ enum status rclone_finish(struct rclone *rclone, struct problem *problem)
                             ? STATUS_NOT_FOUND
                             : STATUS_IO,
                         "", "rclone %s ended with %d: %s", rclone->command, code,
-                        rclone_last_message(rclone->log, log));
+                        rclone_cause(rclone->log, log));
     }
     close(rclone->log);
     *rclone = (struct rclone){0};

@@ -19,7 +19,7 @@ struct rclone {
  * output. IO. */
 MUST_USE enum status rclone_start(struct rclone *rclone, const char *const *words,
                                   bool writes, struct problem *problem);
-/* Closes the pipe and waits. NOT_FOUND or IO, with rclone's last message. */
+/* Closes the pipe and waits. NOT_FOUND or IO, with the cause that rclone logged. */
 MUST_USE enum status rclone_finish(struct rclone *rclone, struct problem *problem);
 /* Ends it before it can take the closed pipe for the end of its input. */
 void rclone_abort(struct rclone *rclone);

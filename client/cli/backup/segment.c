@@ -11,12 +11,11 @@
 
 #define SEGMENT_DIRECTORY "journal"
 
-/* --- Names ----------------------------------------------------------------------------------- */
+enum {
+    SEGMENT_BATCH = 200, /* downloaded at once, into /tmp */
+};
 
-uint64_t segment_timeline(const char *cluster_id)
-{
-    return hash64(slice_from_string(cluster_id), 0);
-}
+/* --- Names ----------------------------------------------------------------------------------- */
 
 const char *segment_name_format(const struct segment_name *name,
                                 char out[static BACKUP_NAME_BYTES])
@@ -35,7 +34,7 @@ static void segment_listed(void *context, const char *text)
     name.store = (uint32_t)strtoul(rest + (*rest == '-'), &rest, 16);
     name.timeline = strtoull(rest + (*rest == '-'), &rest, 16);
     name.partial = strstr(rest, BACKUP_PARTIAL) != NULL;
-    if (name.store == list->store &&
+    if ((list->any_store || name.store == list->store) &&
         strcmp(segment_name_format(&name, again), text) == 0) {
         void *names = list->names;
         memory_reserve(&names, &list->capacity, list->count + 1, sizeof name);
@@ -63,23 +62,22 @@ enum status segment_list(const struct location *location, struct segment_list *l
 }
 
 enum status segment_prune(const struct location *location,
+                          const struct segment_list *list,
                           const struct backup_name *oldest, int64_t *out_count,
                           struct problem *problem)
 {
     char path[PATH_MAX], text[BACKUP_NAME_BYTES];
     const struct location directory = location_child(location, SEGMENT_DIRECTORY, path);
-    struct segment_list list = {.store = oldest->store};
-    enum status status = segment_list(location, &list, problem);
-    *out_count = 0;
+    struct location_names old = {0};
     /* The newest stays, because a shipper resumes from it. */
-    for (size_t i = 0; status == STATUS_OK && i + 1 < list.count &&
-                       list.names[i].time_ms < oldest->created_ms - SEGMENT_OVERLAP_MS;
+    for (size_t i = 0; i + 1 < list->count &&
+                       list->names[i].time_ms < oldest->created_ms - SEGMENT_OVERLAP_MS;
          i++) {
-        status = location_remove(&directory, segment_name_format(&list.names[i], text),
-                                 problem);
-        *out_count += status == STATUS_OK;
+        location_names_add(&old, segment_name_format(&list->names[i], text));
     }
-    free(list.names);
+    const enum status status = location_remove_all(&directory, &old, problem);
+    *out_count = (int64_t)old.count;
+    location_names_close(&old);
     return status;
 }
 
@@ -140,14 +138,10 @@ static enum status segment_transfer(struct segment *segment,
                                     bool uploads, struct problem *problem)
 {
     struct location_file stored;
-    char block[BUFSIZ];
     TRY(location_open(directory, name, uploads, &stored, problem));
     FILE *from = uploads ? segment->file : stored.stream,
          *to = uploads ? stored.stream : segment->file;
-    for (size_t size = sizeof block; size == sizeof block;) {
-        size = fwrite(block, 1, fread(block, 1, sizeof block, from), to);
-    }
-    const bool failed = ferror(from) || ferror(to) || fflush(to) != 0;
+    const bool failed = !location_copy_stream(from, to);
     const int error = errno;
     TRY(location_finish(&stored, problem));
     return failed ? problem_set(problem, STATUS_IO, "",
@@ -156,13 +150,12 @@ static enum status segment_transfer(struct segment *segment,
                   : STATUS_OK;
 }
 
-enum status segment_fetch(struct segment *segment, const struct location *location,
-                          const struct segment_name *name, struct problem *problem)
+static enum status segment_load(struct segment *segment, const struct location *directory,
+                                const struct segment_name *name, struct problem *problem)
 {
-    char path[PATH_MAX], text[BACKUP_NAME_BYTES];
-    const struct location directory = location_child(location, SEGMENT_DIRECTORY, path);
+    char text[BACKUP_NAME_BYTES];
     TRY(segment_create(segment, problem));
-    TRY(segment_transfer(segment, &directory, segment_name_format(name, text), false,
+    TRY(segment_transfer(segment, directory, segment_name_format(name, text), false,
                          problem));
     segment_rewind(segment);
     for (json_t *record; (record = segment_next(segment)) != NULL;) {
@@ -173,6 +166,46 @@ enum status segment_fetch(struct segment *segment, const struct location *locati
                ? STATUS_OK
                : problem_set(problem, STATUS_CHECKSUM, "", "%s is damaged or truncated",
                              text);
+}
+
+enum status segment_fetch(struct segment *segment, const struct location *location,
+                          const struct segment_name *name, struct problem *problem)
+{
+    char path[PATH_MAX];
+    const struct location directory = location_child(location, SEGMENT_DIRECTORY, path);
+    return segment_load(segment, &directory, name, problem);
+}
+
+enum status segment_reading_fetch(struct segment_reading *reading, size_t place,
+                                  struct segment *segment, struct problem *problem)
+{
+    const struct segment_list *list = reading->list;
+    char path[PATH_MAX], text[BACKUP_NAME_BYTES];
+    const struct location directory =
+        location_child(reading->location, SEGMENT_DIRECTORY, path);
+    if (directory.remote != NULL && place >= reading->copied) {
+        struct location_names batch = {0};
+        struct problem ignored;
+        for (size_t i = place; i < list->count && batch.count < SEGMENT_BATCH; i++) {
+            location_names_add(&batch, segment_name_format(&list->names[i], text));
+        }
+        location_copy_close(&reading->copy);
+        if (location_fetch_all(&directory, &batch, NULL, &reading->copy, &ignored) !=
+            STATUS_OK) {
+            location_copy_close(
+                &reading->copy); /* one by one, each failure names its file */
+        }
+        reading->copied = place + batch.count;
+        location_names_close(&batch);
+    }
+    const struct location copy = {.text = reading->copy.dir};
+    return segment_load(segment, copy.text != NULL ? &copy : &directory,
+                        &list->names[place], problem);
+}
+
+void segment_reading_close(struct segment_reading *reading)
+{
+    location_copy_close(&reading->copy);
 }
 
 enum status segment_store(struct segment *segment, const struct location *location,

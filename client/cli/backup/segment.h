@@ -25,12 +25,13 @@ enum {
 struct segment_name {
     int64_t time_ms;
     uint32_t store;
-    uint64_t timeline; /* segment_timeline */
+    uint64_t timeline; /* backup_timeline, also of a store's first cluster */
     bool partial;
 };
 
 struct segment_list {
     uint32_t store;
+    bool any_store;
     struct segment_name *names; /* oldest first; the caller frees them */
     size_t count;
     size_t capacity;
@@ -43,14 +44,14 @@ struct segment {
     json_t *summary; /* the last line of one that was fetched */
 };
 
-uint64_t segment_timeline(const char *cluster_id);
 const char *segment_name_format(const struct segment_name *name,
                                 char out[static BACKUP_NAME_BYTES]);
 /* Lists the segments of list->store. A location without a journal has none. IO. */
 MUST_USE enum status segment_list(const struct location *location,
                                   struct segment_list *list, struct problem *problem);
-/* Deletes the segments that neither this backup nor a later one needs. */
+/* Deletes those of the listed segments that neither this backup nor a later one needs. */
 MUST_USE enum status segment_prune(const struct location *location,
+                                   const struct segment_list *list,
                                    const struct backup_name *oldest, int64_t *out_count,
                                    struct problem *problem);
 
@@ -66,6 +67,18 @@ MUST_USE enum status segment_fetch(struct segment *segment,
                                    const struct location *location,
                                    const struct segment_name *name,
                                    struct problem *problem);
+/* Reads a list in order, and downloads a remote's segments in batches. Zeroed but for the first two. */
+struct segment_reading {
+    const struct location *location;
+    const struct segment_list *list;
+    struct location_copy copy;
+    size_t copied; /* the end of the batch */
+};
+/* As segment_fetch, of list->names[place]. */
+MUST_USE enum status segment_reading_fetch(struct segment_reading *reading, size_t place,
+                                           struct segment *segment,
+                                           struct problem *problem);
+void segment_reading_close(struct segment_reading *reading);
 void segment_rewind(struct segment *segment);
 /* The caller owns the record. NULL at the end, and at a damaged line. */
 json_t *segment_next(struct segment *segment);

@@ -16,13 +16,19 @@ enum {
     COPIES_MAX = 10, /* attempts that got as far as copying */
 };
 
-/* At most one line every few seconds. */
-static bool backup_progress_due(uint64_t *shown_us)
+bool backup_progress_due(uint64_t *shown_us)
 {
     uint64_t now_us = progress_now_us();
     bool due = now_us - *shown_us >= PROGRESS_PLAIN_US;
     *shown_us = due ? now_us : *shown_us;
     return due;
+}
+
+static void backup_interrupt(const struct backup_interlude *interlude)
+{
+    if (interlude != NULL) {
+        interlude->run(interlude->context);
+    }
 }
 
 struct backup_name backup_name_of(const struct backup_header *header)
@@ -42,9 +48,7 @@ struct attempt {
     uint64_t call_started_us; /* of the last RPC */
 };
 
-/* A bytes field of a response, which JSON has in base64. */
-static struct slice backup_bytes(const json_t *response, const char *key,
-                                 struct buffer *into)
+struct slice backup_bytes(const json_t *response, const char *key, struct buffer *into)
 {
     const json_t *field = json_object_get(response, key);
     struct slice text = slice_of(json_string_value(field), json_string_length(field));
@@ -86,6 +90,7 @@ static enum command_exit attempt_copy(struct attempt *attempt, FILE *file)
                      writer, backup_bytes(attempt->begun, "header", &attempt->bytes)));
     while (result == COMMAND_OK && json_array_size(tokens) > 0) {
         json_t *page = NULL;
+        backup_interrupt(attempt->job->interlude);
         result = attempt_call(attempt, "BackupService/ReadBackup",
                               json_pack("{s:O}", "page_token", json_array_get(tokens, 0)),
                               &page);
@@ -121,9 +126,11 @@ static enum status attempt_name(struct attempt *attempt,
     struct backup_header header = {0};
     enum status status = backup_header_decode(
         backup_bytes(attempt->begun, "header", &attempt->bytes), &header);
-    struct backup_name name = attempt->job->name = backup_name_of(&header);
+    struct backup_name name = backup_name_of(&header);
     backup_header_close(&header);
-    name.partial = true;
+    name.timeline = field_unsigned(attempt->begun, "timeline");
+    attempt->job->name = name;
+    name.partial = !attempt->job->skips_partial;
     backup_name_format(&name, out);
     return status == STATUS_OK
                ? STATUS_OK
@@ -231,14 +238,21 @@ enum command_exit backup_download(struct backup_job *job)
 
 /* --- From a location -------------------------------------------------------------------- */
 
+struct backup_checking {
+    uint64_t shown_us;
+    const struct backup_interlude *interlude;
+};
+
 static enum status backup_checked_page(void *context,
                                        const struct backup_summary *summary,
                                        const struct backup_shard *shard,
                                        struct slice rows)
 {
+    struct backup_checking *checking = context;
     (void)shard;
     (void)rows;
-    if (backup_progress_due(context)) {
+    backup_interrupt(checking->interlude);
+    if (backup_progress_due(&checking->shown_us)) {
         fprintf(stderr, "verify    %llu MiB read\n",
                 (unsigned long long)(summary->bytes / MEBIBYTE));
     }
@@ -246,19 +260,20 @@ static enum status backup_checked_page(void *context,
 }
 
 enum status backup_check(const struct location *location, const char *name, FILE *copy,
+                         const struct backup_interlude *interlude,
                          struct backup_summary *out_summary, struct problem *problem)
 {
-    uint64_t shown_us = progress_now_us();
+    struct backup_checking checking = {progress_now_us(), interlude};
     struct location_file file;
     if (location == NULL) {
-        return backup_read("-", backup_checked_page, &shown_us, out_summary, problem);
+        return backup_read("-", backup_checked_page, &checking, out_summary, problem);
     }
     *out_summary = (struct backup_summary){0};
     TRY(location_open(location, name, false, &file, problem));
     const struct backup_stream stream = {
         .file = file.stream, .name = file.path, .copy = copy};
     enum status status =
-        backup_read_stream(&stream, backup_checked_page, &shown_us, out_summary, problem);
+        backup_read_stream(&stream, backup_checked_page, &checking, out_summary, problem);
     if (feof(file.stream)) {
         TRY(location_finish(&file,
                             problem)); /* a failed download is not a truncated backup */

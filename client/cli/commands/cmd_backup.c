@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* souk backup create, run, list, verify and fetch */
+/* souk backup create and run */
+#include "client/cli/commands/cmd_backup.h"
+
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "client/cli/backup/segment.h"
-#include "client/cli/backup/transfer.h"
+#include "client/cli/backup/archive_files.h"
+#include "client/cli/backup/holdings.h"
 #include "client/cli/core/cli_rpc.h"
 #include "client/cli/core/field.h"
 #include "client/cli/core/progress.h"
@@ -14,19 +15,31 @@
 
 enum {
     BACKUP_RETRY_MS = 2 * 60 * 1000,
-    BACKUP_SKEW_S = 3600,
 };
 
 static const char backup_partial[] = BACKUP_FILE_NAME BACKUP_PARTIAL;
 
-/* False: it has said what is wrong. */
-static bool backup_location(struct cli *cli, size_t argument,
-                            struct location *out_location)
+bool backup_location(struct cli *cli, size_t argument, struct location *out_location)
 {
     struct problem problem;
     if (location_parse(cli_argument(cli, argument), out_location, &problem) !=
         STATUS_OK) {
         cli_usage(cli, "%s", problem.message);
+        return false;
+    }
+    return true;
+}
+
+bool backup_scheduled_location(struct cli *cli, struct location *out_location)
+{
+    if (!backup_location(cli, 0, out_location)) {
+        return false;
+    }
+    /* Else "s3:bucket" would become a local directory, and count as a verified backup. */
+    if (out_location->remote == NULL &&
+        out_location->text[strcspn(out_location->text, ":/")] == ':') {
+        cli_usage(cli, "write rclone:REMOTE:PATH for remote storage, or put ./ "
+                       "before a directory whose name has a colon");
         return false;
     }
     return true;
@@ -38,20 +51,27 @@ static enum command_exit backup_exit(struct cli *cli, enum status status,
     return status == STATUS_OK ? COMMAND_OK : cli_problem(cli, "%s", problem->message);
 }
 
-/* Finds a wrong location before the cluster pauses. It need not exist yet. */
-static enum status backup_probe(const struct location *location, bool *out_has_single,
-                                struct problem *problem)
+static enum status backup_survey(const struct location *location,
+                                 struct location_listing *out_listing,
+                                 struct problem *problem)
 {
-    struct location_listing listing;
-    enum status status = location_list(location, NULL, &listing, problem);
-    free(listing.entries);
-    *out_has_single = listing.has_single;
-    if (listing.is_file) {
+    enum status status = location_list(location, NULL, out_listing, problem);
+    if (out_listing->is_file) {
         return problem_set(problem, STATUS_INVALID, "",
                            "cannot write %.200s: it is a file; name a directory",
                            location->text);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status backup_probe(const struct location *location, bool *out_has_single,
+                         struct problem *problem)
+{
+    struct location_listing listing;
+    const enum status status = backup_survey(location, &listing, problem);
+    free(listing.entries);
+    *out_has_single = listing.has_single;
+    return status;
 }
 
 static json_t *backup_job_shown(const struct backup_job *job, json_t *shown,
@@ -121,6 +141,19 @@ static bool backup_same(const struct backup_name *a, const struct backup_name *b
            a->partial == b->partial;
 }
 
+/* A remote that has a backup under both of its names forbids deleting, so each rename would leave a copy. */
+static bool run_cannot_rename(const struct location_listing *listing)
+{
+    for (size_t i = 1; i < listing->count; i++) {
+        if (listing->entries[i].name.created_ms ==
+                listing->entries[i - 1].name.created_ms &&
+            listing->entries[i].name.store == listing->entries[i - 1].name.store) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Reads the upload back and renames it. The listing then has it. */
 static enum status run_publish(const struct backup_job *job, const char *name,
                                struct location_listing *out_listing,
@@ -128,8 +161,10 @@ static enum status run_publish(const struct backup_job *job, const char *name,
 {
     char partial[BACKUP_NAME_BYTES + sizeof BACKUP_PARTIAL];
     struct backup_summary summary;
-    (void)snprintf(partial, sizeof partial, "%s" BACKUP_PARTIAL, name);
-    enum status status = backup_check(job->location, partial, NULL, &summary, problem);
+    (void)snprintf(partial, sizeof partial, "%s%s", name,
+                   job->skips_partial ? "" : BACKUP_PARTIAL);
+    enum status status =
+        backup_check(job->location, partial, NULL, job->interlude, &summary, problem);
     const struct backup_name stored = backup_name_of(&summary.header);
     backup_header_close(&summary.header);
     if (status == STATUS_CHECKSUM ||
@@ -144,7 +179,8 @@ static enum status run_publish(const struct backup_job *job, const char *name,
         location_discard(job->location, partial);
         return status;
     }
-    TRY(location_rename(job->location, partial, name, problem));
+    TRY(job->skips_partial ? STATUS_OK
+                           : location_rename(job->location, partial, name, problem));
     TRY(location_list(job->location, NULL, out_listing, problem));
     for (size_t i = 0; i < out_listing->count; i++) {
         if (backup_same(&out_listing->entries[i].name, &job->name) &&
@@ -208,20 +244,20 @@ static int64_t run_last_recorded_ms(struct cli *cli)
     return known ? time_ms : 0;
 }
 
-/* A restored copy has the store of its original, and must not prune that one's backups. */
+/* A copy of a cluster's disks has its timeline, and must not prune that one's backups. */
 static bool run_is_alone(const struct backup_job *job,
                          const struct location_listing *listing, int64_t recorded_ms)
 {
     for (size_t i = 0; recorded_ms != 0 && i < listing->count; i++) {
         const struct backup_name *other = &listing->entries[i].name;
-        if (other->store == job->name.store && !other->partial &&
+        if (backup_name_same_timeline(other, &job->name) && !other->partial &&
             other->created_ms > recorded_ms && other->created_ms < job->name.created_ms) {
             char name[BACKUP_NAME_BYTES];
             backup_name_format(other, name);
             (void)fprintf(stderr,
                           "warning: no backup was pruned, because this cluster has no "
                           "record of %s; if a "
-                          "restored copy and its original both write here, give each its "
+                          "copy and its original both write here, give each its "
                           "own location\n",
                           name);
             return false;
@@ -237,7 +273,7 @@ static enum backup_health run_recheck(const struct location *location,
     struct backup_summary summary;
     struct problem problem;
     backup_name_format(listed, name);
-    enum status status = backup_check(location, name, NULL, &summary, &problem);
+    enum status status = backup_check(location, name, NULL, NULL, &summary, &problem);
     const struct backup_name stored = backup_name_of(&summary.header);
     backup_header_close(&summary.header);
     if (status == STATUS_OK && !backup_same(&stored, listed)) {
@@ -278,53 +314,86 @@ static enum command_exit run_prune(const struct backup_job *job,
         if (!entry->pruned) {
             continue;
         }
-        if (location_remove(job->location, name, &problem) != STATUS_OK) {
+        if (location_remove(job->location, name, &problem) == STATUS_OK) {
+            json_array_append_new(pruned, json_string(name));
+        } else if (retention->keep ==
+                   0) { /* nobody asked for it, and the location may forbid it */
+            fprintf(stderr, "warning: %s stays: %s\n", name, problem.message);
+        } else {
             return cli_problem(
                 job->cli,
                 "the new backup is stored and verified, but %s could not be pruned: %s",
                 name, problem.message);
         }
-        json_array_append_new(pruned, json_string(name));
     }
     return COMMAND_OK;
 }
 
-static enum command_exit run_prune_journal(const struct backup_job *job,
+static enum status run_prune_journal(const struct backup_job *job,
+                                     const struct location_listing *listing,
+                                     const struct backup_name *oldest, int64_t *out_count,
+                                     struct problem *problem)
+{
+    struct holdings holdings = {.backups = *listing, .journal.store = oldest->store};
+    struct segment_list *list = &holdings.journal;
+    enum status status = segment_list(job->location, list, problem);
+    size_t own = 0;
+    for (size_t i = 0; i < list->count; i++) {
+        if (holdings_has_segment(&holdings, oldest, &list->names[i])) {
+            list->names[own++] = list->names[i];
+        }
+    }
+    list->count = own;
+    status = status == STATUS_OK
+                 ? segment_prune(job->location, list, oldest, out_count, problem)
+                 : status;
+    free(list->names);
+    return status;
+}
+
+static enum command_exit run_prune_changes(const struct backup_job *job,
                                            const struct location_listing *listing,
                                            json_t *shown)
 {
     const struct backup_entry *oldest =
         listing->entries; /* the new backup is among them */
     struct problem problem;
-    int64_t count = 0;
+    int64_t files = 0, segments = 0;
     while (oldest->pruned || oldest->name.partial ||
-           oldest->name.store != job->name.store) {
+           !backup_name_same_timeline(&oldest->name, &job->name)) {
         oldest++;
     }
-    if (segment_prune(job->location, &oldest->name, &count, &problem) != STATUS_OK) {
+    const bool archive_pruned =
+        archive_files_prune(job->location, &oldest->name, &files, &problem) == STATUS_OK;
+    if (!archive_pruned || run_prune_journal(job, listing, &oldest->name, &segments,
+                                             &problem) != STATUS_OK) {
         return cli_problem(job->cli,
-                           "the new backup is stored and verified, but the journal could "
+                           "the new backup is stored and verified, but the %s could "
                            "not be pruned: %s",
-                           problem.message);
+                           archive_pruned ? "journal" : "archive", problem.message);
     }
-    if (count > 0) {
-        output_number(shown, "pruned_segments", count);
+    if (files > 0) {
+        output_number(shown, "pruned_archive_files", files);
+    }
+    if (segments > 0) {
+        output_number(shown, "pruned_segments", segments);
     }
     return COMMAND_OK;
 }
 
-enum command_exit cli_backup_run(struct cli *cli)
+enum command_exit backup_run(struct cli *cli, const struct backup_interlude *interlude)
 {
     struct location location;
-    struct backup_job job = {
-        .cli = cli, .location = &location, .retry_ms = BACKUP_RETRY_MS};
+    struct backup_job job = {.cli = cli,
+                             .location = &location,
+                             .retry_ms = BACKUP_RETRY_MS,
+                             .interlude = interlude};
     struct location_listing listing = {0};
     uint64_t started_us = progress_now_us();
     char name[BACKUP_NAME_BYTES];
     struct problem problem;
     int64_t keep = 0, recheck = LOCATION_ENTRIES_MAX;
-    bool has_single;
-    if (!backup_location(cli, 0, &location) ||
+    if (!backup_scheduled_location(cli, &location) ||
         !cli_option_number(cli, "keep", 1, LOCATION_ENTRIES_MAX, &keep) ||
         !cli_option_number(cli, "recheck", 1, LOCATION_ENTRIES_MAX, &recheck) ||
         !cli_option_duration(cli, "retry-for", &job.retry_ms)) {
@@ -335,13 +404,11 @@ enum command_exit cli_backup_run(struct cli *cli)
                          "--recheck limits the reading before pruning, and needs --keep");
     }
     struct backup_retention retention = {(size_t)keep, (size_t)recheck};
-    /* Else "s3:bucket" would become a local directory, and count as a verified backup. */
-    if (location.remote == NULL && location.text[strcspn(location.text, ":/")] == ':') {
-        return cli_usage(cli, "write rclone:REMOTE:PATH for remote storage, or put ./ "
-                              "before a directory whose name has a colon");
-    }
     enum command_exit result =
-        backup_exit(cli, backup_probe(&location, &has_single, &problem), &problem);
+        backup_exit(cli, backup_survey(&location, &listing, &problem), &problem);
+    job.skips_partial = location.remote != NULL && run_cannot_rename(&listing);
+    free(listing.entries);
+    listing = (struct location_listing){0};
     result = result == COMMAND_OK ? backup_download(&job) : result;
     if (result != COMMAND_OK) {
         return result;
@@ -357,7 +424,7 @@ enum command_exit cli_backup_run(struct cli *cli)
     result = result == COMMAND_OK ? run_record(&job, name, shown) : result;
     result = result == COMMAND_OK ? run_prune(&job, &listing, &retention, shown) : result;
     if (result == COMMAND_OK && retention.keep > 0) {
-        result = run_prune_journal(&job, &listing, shown);
+        result = run_prune_changes(&job, &listing, shown);
     }
     if (result == COMMAND_OK) {
         output_object(&cli->output,
@@ -368,209 +435,7 @@ enum command_exit cli_backup_run(struct cli *cli)
     return result;
 }
 
-/* --- list, verify and fetch ------------------------------------------------------------- */
-
-enum command_exit cli_backup_list(struct cli *cli)
+enum command_exit cli_backup_run(struct cli *cli)
 {
-    static const struct output_column columns[] = {{"NAME", "name", false},
-                                                   {"CREATED", "create_time", false},
-                                                   {"STORE", "store", false},
-                                                   {"BYTES", "bytes", true},
-                                                   {NULL, NULL, false}};
-    struct location_listing listing;
-    struct location location;
-    struct problem problem;
-    if (!backup_location(cli, 0, &location)) {
-        return COMMAND_USAGE;
-    }
-    if (location_list(&location, NULL, &listing, &problem) != STATUS_OK) {
-        return cli_problem(cli, "%s", problem.message);
-    }
-    json_t *rows = json_array();
-    for (size_t i = 0; i < listing.count; i++) {
-        const struct backup_entry *entry = &listing.entries[i];
-        char name[BACKUP_NAME_BYTES];
-        if (!entry->name.partial) {
-            backup_name_format(&entry->name, name);
-            json_t *row = json_pack("{s:s}", "name", name);
-            output_time(row, "create_time", entry->name.created_ms);
-            json_object_set_new(row, "store", json_sprintf("%08x", entry->name.store));
-            output_number(row, "bytes", (int64_t)entry->bytes);
-            json_array_append_new(rows, row);
-        }
-    }
-    output_rows(&cli->output, "backups", columns, rows, NULL);
-    free(listing.entries);
-    return COMMAND_OK;
-}
-
-/* Refuses to guess: a cluster that lost its data may have backed up its emptiness since, and a wrong
- * clock makes an old backup the newest. Leaves `out` empty if there is no backup. */
-static enum status backup_newest(const struct location_listing *listing,
-                                 char out[static LOCATION_NAME_BYTES],
-                                 struct problem *problem)
-{
-    const struct backup_name *newest = NULL;
-    for (size_t i = listing->count; i-- > 0;) {
-        const struct backup_name *name = &listing->entries[i].name;
-        char other[BACKUP_NAME_BYTES];
-        if (name->partial) {
-            continue;
-        }
-        if (newest == NULL) {
-            newest = name;
-            backup_name_format(name, out);
-        } else if (name->store != newest->store) {
-            backup_name_format(name, other);
-            return problem_set(problem, STATUS_INVALID, "",
-                               "%.63s and %s are backups of different stores, and the "
-                               "newer may be of an empty cluster; choose with --name",
-                               out, other);
-        }
-    }
-    if (newest != NULL && newest->created_ms / 1000 > time(NULL) + BACKUP_SKEW_S) {
-        return problem_set(problem, STATUS_INVALID, "",
-                           "%.63s is dated in the future, so it may not be the newest; "
-                           "choose with --name",
-                           out);
-    }
-    return STATUS_OK;
-}
-
-/* The file to read; "" is the location itself. */
-static enum status backup_choose(struct cli *cli, const struct location *location,
-                                 bool prefers_single,
-                                 char out[static LOCATION_NAME_BYTES],
-                                 struct problem *problem)
-{
-    const char *wanted = cli_option(cli, "name");
-    struct location_listing listing;
-    TRY(location_list(location, wanted, &listing, problem));
-    enum status status = STATUS_OK;
-    out[0] = '\0';
-    if (wanted != NULL) {
-        (void)snprintf(out, LOCATION_NAME_BYTES, "%s",
-                       listing.has_wanted && !listing.is_file ? wanted : "");
-    } else if (!listing.is_file) {
-        if (!listing.has_single || !prefers_single) {
-            status = backup_newest(&listing, out, problem);
-        }
-        if (out[0] == '\0' && listing.has_single) {
-            (void)snprintf(out, LOCATION_NAME_BYTES, BACKUP_FILE_NAME);
-        }
-    }
-    free(listing.entries);
-    return out[0] != '\0' || (listing.is_file && wanted == NULL)
-               ? status
-               : problem_set(problem, STATUS_NOT_FOUND, "",
-                             "%.120s has no backup%s%.60s; see souk backup list",
-                             location->text, wanted != NULL ? " named " : "",
-                             wanted != NULL ? wanted : "");
-}
-
-/* Closes the summary. */
-static enum command_exit backup_show(struct cli *cli, enum status status,
-                                     const char *name, struct backup_summary *summary,
-                                     const struct problem *problem)
-{
-    struct backup_name parsed;
-    if (status == STATUS_OK) {
-        json_t *object = json_object();
-        if (backup_name_parse(name, &parsed)) {
-            output_text(object, "name", name);
-        }
-        output_time(object, "create_time", summary->header.created_ms);
-        output_number(object, "shards", (int64_t)summary->header.shard_count);
-        output_number(object, "bytes", (int64_t)summary->bytes);
-        output_number(object, "uncompressed_bytes", (int64_t)summary->row_bytes);
-        output_object(&cli->output, object);
-    }
-    backup_header_close(&summary->header);
-    return backup_exit(cli, status, problem);
-}
-
-enum command_exit cli_backup_verify(struct cli *cli)
-{
-    bool piped = strcmp(cli_argument(cli, 0), "-") == 0;
-    struct backup_summary summary = {0};
-    char name[LOCATION_NAME_BYTES] = "";
-    struct location location;
-    struct problem problem;
-    if (piped && cli_option(cli, "name") != NULL) {
-        return cli_usage(cli,
-                         "--name chooses a backup in a location; leave it out with -");
-    }
-    if (!piped && !backup_location(cli, 0, &location)) {
-        return COMMAND_USAGE;
-    }
-    enum status status =
-        piped ? STATUS_OK : backup_choose(cli, &location, true, name, &problem);
-    if (status == STATUS_OK) {
-        status = backup_check(piped ? NULL : &location, name, NULL, &summary, &problem);
-    }
-    return backup_show(cli, status, name, &summary, &problem);
-}
-
-/* OK if `target` already has this very backup, undamaged. */
-static enum status fetch_compare(const struct location *source, const char *name,
-                                 const struct location *target,
-                                 struct backup_summary *out_summary,
-                                 struct problem *problem)
-{
-    struct backup_name wanted;
-    TRY(backup_check(target, BACKUP_FILE_NAME, NULL, out_summary, problem));
-    const struct backup_name present = backup_name_of(&out_summary->header);
-    if (!backup_name_parse(name, &wanted)) {
-        backup_header_close(&out_summary->header);
-        TRY(backup_check(source, name, NULL, out_summary, problem));
-        wanted = backup_name_of(&out_summary->header);
-    }
-    return backup_same(&present, &wanted)
-               ? STATUS_OK
-               : problem_set(problem, STATUS_ALREADY_EXISTS, "",
-                             "%.200s already holds another backup; name a new directory",
-                             target->text);
-}
-
-static enum status fetch_into(const struct location *source, const char *name,
-                              const struct location *target,
-                              struct backup_summary *out_summary, struct problem *problem)
-{
-    struct location_file file;
-    bool taken = false;
-    TRY(backup_probe(target, &taken, problem));
-    if (taken) {
-        return fetch_compare(source, name, target, out_summary, problem);
-    }
-    TRY(location_open(target, backup_partial, true, &file, problem));
-    enum status status = backup_check(source, name, file.stream, out_summary, problem);
-    if (status == STATUS_OK) {
-        status = location_finish(&file, problem);
-    } else {
-        location_abort(&file);
-    }
-    if (status != STATUS_OK) {
-        location_discard(target, backup_partial);
-        return status;
-    }
-    return location_rename(target, backup_partial, BACKUP_FILE_NAME, problem);
-}
-
-enum command_exit cli_backup_fetch(struct cli *cli)
-{
-    struct backup_summary summary = {0};
-    char name[LOCATION_NAME_BYTES] = "";
-    struct location source, target;
-    struct problem problem;
-    if (!backup_location(cli, 0, &source) || !backup_location(cli, 1, &target)) {
-        return COMMAND_USAGE;
-    }
-    if (target.remote != NULL) {
-        return cli_usage(cli, "DIR is a local directory, for soukd --restore");
-    }
-    enum status status = backup_choose(cli, &source, false, name, &problem);
-    if (status == STATUS_OK) {
-        status = fetch_into(&source, name, &target, &summary, &problem);
-    }
-    return backup_show(cli, status, name, &summary, &problem);
+    return backup_run(cli, NULL);
 }

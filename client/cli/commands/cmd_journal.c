@@ -261,7 +261,7 @@ static bool ship_resume(struct shipper *shipper)
     const char *cluster_id = field_text(shipper->state, "cluster_id");
     struct segment newest = {0};
     shipper->name = (struct segment_name){.store = list.store,
-                                          .timeline = segment_timeline(cluster_id)};
+                                          .timeline = backup_timeline(cluster_id)};
     enum status status = segment_list(&shipper->location, &list, &shipper->problem);
     for (size_t i = 0; i < list.count; i++) {
         if (list.names[i].timeline == shipper->name.timeline && !list.names[i].partial) {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "client/cli/backup/segment.h"
+#include "client/cli/backup/journal_check.h"
 #include "client/cli/backup/transfer.h"
 #include "client/cli/backup/unmatched_movements.h"
 #include "client/cli/backup/waiting_orders.h"
@@ -79,32 +79,6 @@ static bool replay_gap(struct replayer *replayer, json_t *why)
 
 /* --- Positions ------------------------------------------------------------------------------- */
 
-static bool position_reaches(const json_t *end, const json_t *position)
-{
-    const uint64_t index = field_unsigned(end, "log_index"),
-                   wanted = field_unsigned(position, "log_index");
-    return field_is(end, "feed", field_text(position, "feed")) &&
-           field_unsigned(end, "first_hash") <= field_unsigned(position, "last_hash") &&
-           field_unsigned(position, "first_hash") <= field_unsigned(end, "last_hash") &&
-           (index != wanted
-                ? index > wanted
-                : field_number(end, "log_sub") >= field_number(position, "log_sub"));
-}
-
-/* Ranges overlap only if one shard was split from the other, whose log it continues. */
-static bool positions_reach(const json_t *ends, const json_t *positions)
-{
-    bool reached = true;
-    for (size_t p = 0; reached && p < json_array_size(positions); p++) {
-        reached = false;
-        for (size_t e = 0; !reached && e < json_array_size(ends); e++) {
-            reached =
-                position_reaches(json_array_get(ends, e), json_array_get(positions, p));
-        }
-    }
-    return reached;
-}
-
 static bool positions_include(const json_t *ends, const char *feed,
                               const struct journal_change *change)
 {
@@ -120,23 +94,6 @@ static bool positions_include(const json_t *ends, const char *feed,
         }
     }
     return false;
-}
-
-/* Keeps the furthest position of each feed and range. */
-static void positions_advance(json_t *ends, json_t *position)
-{
-    json_t *end;
-    size_t i;
-    json_array_foreach(ends, i, end)
-    {
-        if (field_is(end, "feed", field_text(position, "feed")) &&
-            field_unsigned(end, "first_hash") == field_unsigned(position, "first_hash") &&
-            field_unsigned(end, "last_hash") == field_unsigned(position, "last_hash")) {
-            json_array_set(ends, i, position_reaches(end, position) ? end : position);
-            return;
-        }
-    }
-    json_array_append(ends, position);
 }
 
 /* --- Records --------------------------------------------------------------------------------- */
@@ -351,14 +308,15 @@ static bool replay_records(struct replayer *replayer, struct segment *segment,
 
 /* --- Segments -------------------------------------------------------------------------------- */
 
-static bool replay_segment(struct replayer *replayer, const struct segment_name *name,
-                           struct segment *segment)
+static bool replay_segment(struct replayer *replayer, struct segment_reading *reading,
+                           size_t place, struct segment *segment)
 {
+    const struct segment_name *name = &reading->list->names[place];
     char text[BACKUP_NAME_BYTES];
     struct problem problem;
     json_t *position;
     size_t i;
-    if (segment_fetch(segment, &replayer->location, name, &problem) != STATUS_OK) {
+    if (segment_reading_fetch(reading, place, segment, &problem) != STATUS_OK) {
         return replay_gap(replayer, json_string(problem.message));
     }
     const json_t *summary = segment->summary;
@@ -436,6 +394,7 @@ static bool replay_all(struct replayer *replayer, const json_t *state)
 {
     const json_t *journal = json_object_get(state, "journal");
     struct segment_list list = {.store = (uint32_t)field_number(state, "store")};
+    struct segment_reading reading = {.location = &replayer->location, .list = &list};
     struct progress progress;
     struct problem problem;
     replayer->applied = json_object_get(journal, "backup_positions");
@@ -447,16 +406,17 @@ static bool replay_all(struct replayer *replayer, const json_t *state)
     }
     bool ok =
         !replayer->reported &&
-        replay_choose(replayer, &list, segment_timeline(field_text(journal, "timeline")));
+        replay_choose(replayer, &list, backup_timeline(field_text(journal, "timeline")));
     progress_init(&progress, stderr, false);
     progress_begin(&progress, "replay", list.count, progress_now_us());
     progress.share_only = true;
     for (size_t i = 0; ok && i < list.count; i++) {
         struct segment segment = {0};
-        ok = replay_segment(replayer, &list.names[i], &segment);
+        ok = replay_segment(replayer, &reading, i, &segment);
         segment_close(&segment);
         progress_update(&progress, i + 1, progress_now_us());
     }
+    segment_reading_close(&reading);
     free(list.names);
     output_time(replayer->shown, "complete_time", replayer->complete_ms);
     return ok &&

@@ -136,7 +136,7 @@ static const struct command rows[] = {
     {"backup run", "LOCATION", 1, 1, "create a timestamped backup, verify it, record it and prune older ones",
      "Made for schedules. The backup gets its name only after it has been read back from LOCATION, a\n"
      "directory or rclone:REMOTE:PATH. The cluster then records its time, for souk status and the alerts.\n"
-     "Pruning comes last, and deletes only earlier backups that this command made of the same store.\n"
+     "Pruning comes last, and deletes only earlier backups that this command made of the same cluster.\n"
      "It first reads the backups that stay, and counts none that is damaged or unreadable.\n",
      "  souk backup run /var/backups/souk --keep 7\n  souk backup run rclone:s3:shop-backups/souk --keep 30\n",
      {{"keep", "N", "good backups to keep, including the new one (all)"},
@@ -147,17 +147,37 @@ static const struct command rows[] = {
      "so keep it secret. Restore it with soukd --restore.\n",
      "  souk backup create /backups/$(date +%F)\n  souk backup create rclone:s3:shop-backups/before-upgrade\n",
      {OPTION_BACKUP_RETRY}, cli_backup_create},
-    {"backup list", "LOCATION", 1, 1, "list the backups that souk backup run has stored, oldest first",
-     "It needs no server.\n", "  souk backup list rclone:s3:shop-backups/souk\n", {{NULL, NULL, NULL}}, cli_backup_list},
-    {"backup verify", "LOCATION|FILE|-", 1, 1, "check that a backup is complete and undamaged",
-     "Reads the whole backup: the location's backup.souk, or else its newest. It needs no server.\n",
-     "  souk backup verify /backups/2026-03-01\n", {{"name", "NAME", "a file in the location; see souk backup list"}}, cli_backup_verify},
-    {"backup fetch", "LOCATION DIR", 2, 2, "download and verify a backup, for soukd --restore DIR",
-     "DIR/backup.souk appears only once it is verified. Repeating the command is harmless, and it never\n"
-     "replaces another backup. It needs no server.\n",
-     "  souk backup fetch rclone:s3:shop-backups/souk ./restore\n",
-     {{"name", "NAME", "a file in the location; see souk backup list (the newest)"}}, cli_backup_fetch},
-    {"backup journal", "LOCATION", 1, 1, "store the changes between backups, continuously",
+    {"backup archive", "LOCATION", 1, 1, "store every change between backups, continuously",
+     "Stores the log entries of all shards beside the backups, so that a restore can return to any cut.\n"
+     "It takes a backup first if LOCATION has no archive of this cluster to resume. Run it as a service\n"
+     "that restarts.\n",
+     "  souk backup archive rclone:s3:shop-backups/souk\n",
+     {{"interval", "DURATION", "the time between cuts (15s)"}, {"once", NULL, "store what has changed so far, and exit"},
+      OPTION_BACKUP_RETRY}, cli_backup_archive},
+    {"backup forget-archive", "", 0, 0, "tell the cluster that it has no archive",
+     "Ends the alert, and the nodes' keeping of their logs, after you have stopped souk backup archive for\n"
+     "good. No file is deleted.\n",
+     "  souk backup forget-archive\n", {{NULL, NULL, NULL}}, cli_backup_forget_archive},
+    {"backup list", "LOCATION", 1, 1, "list the stored backups, and the times that a restore can reach",
+     "Each row is a backup of souk backup run, oldest first, with the last cut that the archive reaches from\n"
+     "it. It needs no server.\n",
+     "  souk backup list rclone:s3:shop-backups/souk\n", {{NULL, NULL, NULL}}, cli_backup_list},
+    {"backup verify", "LOCATION|FILE|-", 1, 1, "check that a backup and its archive are complete and undamaged",
+     "Reads the location's backup.souk, or else its newest backup and every later file. It also fails if a\n"
+     "file is missing after an earlier backup. It needs no server.\n",
+     "  souk backup verify /backups/2026-03-01\n",
+     {{"name", "NAME", "a file in the location; see souk backup list"},
+      {"timeline", "TIMELINE", "the cluster whose files to check (the one that wrote last)"}}, cli_backup_verify},
+    {"backup fetch", "LOCATION DIR", 2, 2, "download and verify a backup and its archive, for soukd --restore DIR",
+     "DIR/backup.souk appears only once everything is verified. Repeating the command is harmless, and it\n"
+     "never replaces another backup. It needs no server.\n",
+     "  souk backup fetch rclone:s3:shop-backups/souk ./restore\n"
+     "  souk backup fetch rclone:s3:shop-backups/souk ./restore --until 2026-03-01T14:05:00Z\n",
+     {{"until", "TIME", "return to the last cut up to this time, which is UTC unless it has a zone (the newest)"},
+      {"timeline", "TIMELINE", "the cluster to restore, if several have written here; see souk backup list"},
+      {"name", "NAME", "a backup in the location; without --until, that backup alone"},
+      {"as-of", "TIME", "ignore later files, so that all nodes get the same from an archive that still grows"}}, cli_backup_fetch},
+    {"backup journal", "LOCATION", 1, 1, "store orders and stock between backups; prefer souk backup archive",
      "Stores orders, stock movements, used codes, erasures, withdrawals of consent and key revocations\n"
      "beside the backups. It takes a backup first if LOCATION has no journal of this cluster to resume.\n"
      "Run it as a service that restarts.\n",
