@@ -5,11 +5,11 @@ if(NOT TARGET souk_sim_check)
   add_subdirectory(check)
 endif()
 add_library(souk_sim STATIC
-  aim.c archive.c atlas.c budget.c client.c client_backorders.c
+  aim.c archive.c archivist.c atlas.c budget.c client.c client_backorders.c
   client_catalog.c client_choose.c client_counts.c client_encode.c client_orders.c
   conduct.c crowd.c event.c history.c judge.c judge_ledger.c lineage.c managed.c members.c
   members_faults.c nemesis.c network.c node.c node_reads.c node_recommend.c node_rpc.c node_serve.c node_split.c node_travel.c
-  people.c people_check.c plot.c reconciler.c regulars.c report.c schedule.c shrink.c
+  people.c people_check.c plot.c reconciler.c regulars.c report.c restorer.c schedule.c shrink.c
   streamer.c watch.c world.c
   trade/check_arrival.c trade/check_books.c trade/check_lots.c trade/check_movements.c
   trade/check_prices.c trade/choose_lot.c trade/choose_order.c trade/choose_price.c trade/choose_stock.c trade/trade.c

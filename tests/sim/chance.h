@@ -30,6 +30,7 @@ enum sim_stream {
     SIM_STREAM_PEOPLE,
     SIM_STREAM_HOLDS,
     SIM_STREAM_REFUSALS,
+    SIM_STREAM_ARCHIVE,
     SIM_STREAM_NODE = 100,     /* + node */
     SIM_STREAM_CLIENT = 200,   /* + client */
     SIM_STREAM_STREAMER = 300, /* + streamer */

@@ -5,6 +5,7 @@
 
 #include "shard/base/assert.h"
 #include "shard/base/memory.h"
+#include "shard/replica/archive_log.h"
 #include "shard/storage/segment_log.h"
 #include "tests/sim/atlas.h"
 #include "tests/sim/judge.h"
@@ -228,7 +229,7 @@ static enum status node_keep_log(struct sim_node *node)
             replica_ids[count++] = node->seats[place].replica_id;
         }
     }
-    enum status status = log_store_keep(node->log, replica_ids, count);
+    enum status status = archive_log_keep(node->store, node->log, replica_ids, count);
     return status == STATUS_DISK_FULL ? STATUS_OK : status;
 }
 
@@ -246,6 +247,7 @@ static enum status node_open(struct sim_node *node)
         return STATUS_OK; /* and the node is given up */
     }
     TRY(status);
+    archivist_hold(node);
     status = conduct_remember(node);
     TRY(status == STATUS_NOT_FOUND && node->directory.version == 0 ? STATUS_OK : status);
     TRY(node_split_start(node));
@@ -666,6 +668,7 @@ void node_flush(struct sim_node *node)
     if (lineage_splits(node->world) && !node->state_busy) {
         (void)!replica_sweep_ancestors(node->store); /* the next flush meets any error */
     }
+    archivist_hold(node);
     if (node_flush_store(node)) {
         node_plan(node,
                   sim_between(&node->disk_rng, SIM_FLUSH_LEAST_US, SIM_FLUSH_MOST_US),
@@ -710,6 +713,7 @@ static bool node_apply(struct sim_node *node, struct moment now)
             return false;
         }
         archive_follow(node);
+        archivist_observe(node);
     }
     return true;
 }
@@ -738,6 +742,7 @@ void node_turn(struct sim_node *node)
         return;
     }
     archive_follow(node);
+    archivist_observe(node);
     node_post(node);
     node_carry(node);
     node_note_leaders(node);

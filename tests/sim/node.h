@@ -209,6 +209,7 @@ struct node_call {
     struct node_flow *flow;
     const struct recommend_ask *ask;
     struct split_driver_call *driven;
+    uint64_t cut_id;
     struct sim_rpc *rpc;
     struct shard_call *asked; /* by the handler of `rpc` */
     uint64_t away; /* while it is at another node, or waits for an attempt: which wait */

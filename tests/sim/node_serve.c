@@ -242,6 +242,8 @@ void node_call_ended(struct node_call *call)
         node_rpc_answered(call);
     } else if (call->request.kind == SIM_REQUEST_SURVEY) {
         reconciler_answered(call);
+    } else if (call->request.kind == SIM_REQUEST_CUT) {
+        archivist_answered(call);
     } else if (call->request.kind == SIM_REQUEST_SPLIT) {
         node_split_answered(call);
     } else if (call->request.kind == SIM_REQUEST_CLAIM ||
@@ -447,6 +449,7 @@ static void node_take_peer(struct sim_node *node, const struct sim_packet *packe
     host_receive(node->host, node_now(node), &message);
     if (!node_failed(node)) {
         archive_follow(node);
+        archivist_observe(node);
         node_post(node);
         node_wake(node);
     }

@@ -82,8 +82,8 @@ void node_split_drive(struct sim_node *node)
 
 static struct replica_split_node split_node(const struct sim_node *node)
 {
-    return (struct replica_split_node){.node_id = node->node_id,
-                                       .hash_seed = SIM_HASH_SEED};
+    return (struct replica_split_node){
+        .node_id = node->node_id, .hash_seed = SIM_HASH_SEED, .log = node->log};
 }
 
 static bool split_routes(void *context, uint64_t shard_id)

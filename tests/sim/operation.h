@@ -136,6 +136,7 @@ enum sim_request_kind {
     SIM_REQUEST_SPLIT,     /* of the split driver */
     SIM_REQUEST_CLAIM,     /* the node asks a removed one for the lead */
     SIM_REQUEST_RPC,       /* of an RPC handler */
+    SIM_REQUEST_CUT,       /* of the archivist */
 };
 
 /* One try of an operation, as it travels; the command's bytes travel beside. */

@@ -75,6 +75,10 @@ void report_add(struct sim_report *report, const struct sim_world *world)
     to->triggers += from->triggers;
     to->recalled += from->recalled;
     to->list_probes += from->list_probes;
+    to->archive.cuts += from->archive.cuts;
+    to->archive.digests += from->archive.digests;
+    to->archive.splits += from->archive.splits;
+    to->archive.gaps += from->archive.gaps;
 #define TRADE_TOTAL_ADD(name) to->trade.name += from->trade.name;
     TRADE_TOTAL_TABLE(TRADE_TOTAL_ADD)
 #undef TRADE_TOTAL_ADD
@@ -186,6 +190,11 @@ void report_json(const struct sim_report *report, double seconds, FILE *file)
             ",\"triggers\":%" PRIu64 ",\"histories_under_eviction\":%" PRIu64,
             counts->orders, counts->copied, counts->triggers, counts->recalled);
     fprintf(file, ",\"probes_of_cached_lists\":%" PRIu64, counts->list_probes);
+    fprintf(file,
+            "},\"archive\":{\"cuts\":%" PRIu64 ",\"restored_digests\":%" PRIu64
+            ",\"restored_splits\":%" PRIu64 ",\"gaps\":%" PRIu64,
+            counts->archive.cuts, counts->archive.digests, counts->archive.splits,
+            counts->archive.gaps);
     fputs("},\"traders\":{", file);
     write_trade(&counts->trade, "\"", "\":", ",", file);
     fprintf(file, "},\"movements_trimmed\":%" PRIu64, counts->trimmed);

@@ -55,6 +55,11 @@ for profile in calm crash net disk scale split; do
     seeds "profile_$profile" 8 --profile $profile
 done
 last_report_has profile_split_commits_splits '^[1-9][0-9]* splits of'
+archive_seed=$(sed -n 's/^ *SIM_ARCHIVE_SEED = \([0-9]*\),.*/\1/p' "$top/tests/sim/archivist.h")
+for profile in all split; do
+    report "archive_$profile" --seeds $((${archive_seed:?} + 1))-$((archive_seed + 4)) --profile $profile --json
+done
+last_report_has the_archive_restores_splits '"restored_splits":[1-9]'
 seeds readers 2 --profile readers --nodes 6
 seeds one_node_alone 8 --profile all --nodes 1
 seeds five_nodes 8 --profile all --nodes 5

@@ -11,7 +11,7 @@ import time
 SETUPS = [("all", 3), ("split", 3), ("crash", 3), ("all", 5), ("scale", 3), ("all", 3),
           ("net", 3), ("readers", 6), ("all", 1), ("disk", 3), ("all", 3), ("calm", 3)]
 # Every counter in these sections of the simulator's report belongs to a workload.
-SECTIONS = ("operations", "people", "traders", "splits")
+SECTIONS = ("operations", "people", "traders", "splits", "archive")
 # Some workloads occur in few seeds. While one is missing, a short soak continues up to this many.
 SEEDS_FOR_EVERY_WORKLOAD = 300
 

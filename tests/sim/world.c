@@ -281,6 +281,7 @@ static void world_open(struct sim_world *world, const struct sim_options *option
     aim_init(world);
     sim_stream_init(&world->people.rng, options->seed, SIM_STREAM_PEOPLE);
     archive_init(&world->archive);
+    world->archivist = archivist_new(world);
     shard_map_init(&world->lineage.first, 1, SIM_HASH_SEED);
     world->map = world->lineage.maps[0] = &world->lineage.first;
     world_lay_table(world, SHARD_MAP_SKU, REPLICA_SKU, world_sku_shards(world));
@@ -349,6 +350,7 @@ void world_close(struct sim_world *world)
     schedule_close(&world->schedule);
     shard_map_close(&world->lineage.first);
     archive_close(&world->archive);
+    archivist_free(world->archivist);
     free(world->people.orders);
 
     homes_close(world);
@@ -611,6 +613,7 @@ static void world_event(struct sim_world *world, const struct sim_event *event)
         people_tick(world);
         crowd_tick(world);
         regulars_tick(world);
+        archivist_tick(world->archivist);
         break;
     case SIM_EVENT_OUTBOX:
         trade_outbox_tick(world->trade);

@@ -20,6 +20,7 @@
 #include "shard/base/setting.h"
 #include "tests/sim/aim.h"
 #include "tests/sim/archive.h"
+#include "tests/sim/archivist.h"
 #include "tests/sim/chance.h"
 #include "tests/sim/client.h"
 #include "tests/sim/conduct.h"
@@ -112,6 +113,7 @@ struct sim_counts {
     uint64_t recalled;                 /* histories that crowd.c has */
     uint64_t list_probes; /* of regulars.c, with a cached list and a guest to be found */
     struct trade_totals trade;
+    struct archivist_totals archive;
     uint64_t boots;
     uint64_t tries;     /* of operations */
     uint64_t forwarded; /* calls, from the node that was asked to another */
@@ -131,6 +133,7 @@ struct sim_world {
     const struct shard_map *map; /* the newest */
     struct sim_lineage lineage;
     struct sim_archive archive;
+    struct archivist *archivist; /* NULL: the run has no archive of its logs */
     struct sim_people people;
     struct sim_regulars regulars;
     struct trade *trade; /* NULL: the run has no traders */
