@@ -28,7 +28,7 @@ EXEMPT = {
 }
 # How often an RPC is called, relative to one that is not listed.
 WEIGHTS = {"RecordOrder": 12, "CreateHold": 10, "Recommend": 12, "RecordEvents": 4, "AdjustStock": 4,
-           "ReadBackup": 0.1, "SplitShard": 0.05, "RotateSecret": 0.05, "BeginBackup": 0.1,
+           "ReadBackup": 0.1, "SplitShard": 0.05, "RotateSecret": 0.05, "BeginBackup": 0.1, "CutArchive": 0.1,
            "TrainRanker": 0.2, "RebuildEvidence": 0.2, "PurgeErased": 0.1, "Scrub": 0.1, "VerifyShard": 0.2,
            "AddReplica": 0.2, "RemoveReplica": 0.1, "TransferLeader": 0.3, "RevokeKey": 0.3, "EraseCustomer": 0.5}
 SERVER_FAULTS = {code.value[0]: code.name for code in (grpc.StatusCode.INTERNAL, grpc.StatusCode.DATA_LOSS)}

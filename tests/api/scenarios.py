@@ -163,9 +163,15 @@ def name_lots(gen, request):
                 part.lot = gen.rng.choice(shop.LOTS)
 
 
+def read_archive(gen, request):
+    request.ClearField("split_operation")
+    request.first_index = gen.rng.choice([1, 2, 50, 300])
+    request.last_index = request.first_index + gen.rng.choice([0, 10, 1000])
+
+
 RELATE = {"CreateHold": hold_quoted_cart, "RecordOrder": record_order, "ApplyMerchandising": merchandise,
           "RecommendPage": page, "Recommend": recommend, "ApplyClusterSpec": list_nodes, "CreateKey": restrict_key,
-          "MergeCustomers": merge_customers}
+          "MergeCustomers": merge_customers, "ReadArchive": read_archive}
 
 
 def protect_cluster(gen, name, request):
@@ -176,7 +182,7 @@ def protect_cluster(gen, name, request):
         request.validate_only = True
     elif name == "SplitShard":  # only the first shards, so that their number is bounded
         request.shard_id %= 6
-    elif name == "RecordJournal":
+    elif name in ("RecordJournal", "RecordArchive"):
         request.ClearField("change")
     elif name == "SetLimit" and (limit := gen.pick("Limit")):  # a short retention deletes rows at any time
         request.name, request.value = limit.name, limit.value + (limit.value > 0)

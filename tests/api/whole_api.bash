@@ -22,7 +22,7 @@ export TSAN_OPTIONS=log_path=$folder/report:ignore_noninstrumented_modules=1
 node_settings="--shard-loops 3 --rpc-workers 2 --search-workers 2 --search-hand-over-postings 8 --hedge-percent 100
   --sku-shards 3 --customer-shards 2 --hash-seed $seed --log-segment-bytes 1048576 --persist-interval-ms 5000
   --stop-grace-ms 1000 --hold-ttl-default-s 8 --hold-ttl-max-s 12 --http-hosts $loopback"
-for node in {1..7}; do node_port[$node]=$((7400 + 10 * node)); done
+for node in {1..8}; do node_port[$node]=$((7400 + 10 * node)); done
 node_flags() { echo "--name n$1 --http-port $((7401 + 10 * $1)) --peer-port $((7402 + 10 * $1))"; }
 address() { echo "$loopback:${node_port[$1]}"; }
 all=("$(address 1)" "$(address 2)" "$(address 3)" "$(address 4)")
@@ -114,6 +114,9 @@ apply_manifest none false --wait
 apply_manifest none true
 must 1 backup journal "$folder/vault" --once
 must 1 backup fetch "$folder/vault" "$folder/first-backup"
+must 1 backup archive "$folder/archived" --once
+"$bin/souk" --address "$(IFS=, && echo "${all[*]}")" backup archive "$folder/archived" --interval 2s 2> "$folder/archiver.log" &
+archiver=$!
 
 run_load
 apply_manifest none false --wait
@@ -123,6 +126,10 @@ step await_idle_memory "${all[@]}"
 save_state 2 loaded
 must 3 backup journal "$folder/vault" --once
 must 4 backup create "$folder/last-backup"
+kill $archiver || fail "the archiver has ended"
+must 2 backup archive "$folder/archived" --once
+! grep warning "$folder/archiver.log" "$folder/out" || fail "the archive has a gap"
+must 2 backup fetch "$folder/archived" "$folder/last-cut" --until now
 
 node_kill 1 2
 node_stop 3
@@ -138,7 +145,11 @@ for each in "${nodes[@]}"; do node_stop "$each"; done
 node_start 5 --restore "$folder/last-backup"
 node_start 6 --restore "$folder/first-backup"
 node_start 7
-serving 5 6 7
+node_start 8 --restore "$folder/last-cut"
+serving 5 6 7 8
+must 8 backup forget-journal
+same state 8 archived
+node_stop 8
 must 5 backup forget-journal
 same state 5 restored
 must 6 backup replay "$folder/vault"

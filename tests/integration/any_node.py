@@ -244,6 +244,10 @@ def the_cluster_is_looked_after(node):
     assert refusal(node.ReplayJournal, page=read.page[:-1], step=1) == "INVALID_ARGUMENT"
     assert refusal(node.RecordJournal, ship_time=read.complete_time, timeline="another")
     assert not node.RecordJournal().HasField("journal")
+    cut = node.CutArchive().cut
+    assert node.RecordArchive(cut=cut).archive.cut == cut and not node.RecordArchive(forget=True).HasField("archive")
+    assert refusal(node.RecordArchive, cut=cut[:-1]) == "INVALID_ARGUMENT"
+    assert refusal(node.ReadArchive, shard_id=99, first_index=1, last_index=1) == "OUT_OF_RANGE"
     assert node.SetLimit(name="event_retention_s", value=86400).limit.value == 86400
     assert {each.name: each.value for each in node.ListLimits().limits}["event_retention_s"] == 86400
     document = {"placements": [{"name": "home", "extends": "trending"}]}

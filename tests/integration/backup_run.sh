@@ -65,18 +65,24 @@ echo "ok - fetch verifies, and replaces nothing"
 
 node_up 2 --restore "$folder/fetched"
 cluster_is 2 "c['last_backup_time'] == '$made' and c['last_backup_restored']" > /dev/null || fail "after a restore: $(< "$folder/status.json")"
-[ "$(souk_at 2 backup run "$kept" --keep 2 -o json | jq -r '.pruned[]')" = "$second" ] || fail "a restored store is another"
+backup_is 2 '.pruned == []' run "$kept" --keep 1
+own=$(jq -r .name "$folder/out.json")
+backup_is 2 ".pruned == [\"$own\"]" run "$kept" --keep 1
 cluster_is 2 "c['last_backup_time'] > '$made' and 'last_backup_restored' not in c" > /dev/null || fail "after its first backup"
 node_up 3
 [ "$(souk_at 3 backup run "$kept" --keep 1 -o json | jq -c .pruned)" = "[]" ] || fail "an empty store pruned the real backups"
-echo "ok - a restored cluster continues the series, and a new one leaves it alone"
+echo "ok - neither a restored cluster nor a new one prunes the series"
 
-for node in 1 2; do
+node_stop 1
+cp -r "$folder/node1" "$folder/node4"
+for node in 1 4; do node_up $node; done
+backup_is 4 .recorded run "$kept"
+for node in 1 4; do
   [ "$(souk_at $node backup run "$kept" --keep 1 -o json 2> "$folder/shared.err" | jq -c .pruned)" = "[]" ] ||
     fail "node $node pruned the other cluster's backups"
   grep -q "its own location" "$folder/shared.err" || fail "no warning: $(< "$folder/shared.err")"
 done
-echo "ok - an original and its copy do not prune each other's backups"
+echo "ok - an original and a copy of its disk do not prune each other's backups"
 
 aged=$folder/aged
 run_aged() { souk_at 1 backup run "$aged" "$@" -o json 2> "$folder/aged.err"; }

@@ -8,32 +8,8 @@
 . "$(dirname "$0")/cluster.bash"
 # shellcheck source=tests/integration/backup.bash
 . "$(dirname "$0")/backup.bash"
-
-tools=$(cd "$1/.." && pwd)/tools/s3
-PATH=$PATH:$tools/bin
-if ! command -v weed > /dev/null || ! command -v rclone > /dev/null; then
-  command -v micromamba > /dev/null || skip "weed and rclone are missing, and so is micromamba"
-  micromamba create -qy -p "$tools" -c conda-forge seaweedfs rclone || skip "cannot install seaweedfs and rclone"
-fi
-
-# In a network of its own: SeaweedFS has fixed ports, and looks for the machine's address.
-if [ "${2:-}" != isolated ]; then
-  unshare --map-root-user --net true || skip "no namespaces"
-  exec unshare --map-root-user --net "$0" "$1" isolated
-fi
-ip link set lo up
-cluster_begin "$1"
-
-mkdir "$folder/s3"
-echo '{"identities": [{"name": "souk", "credentials": [{"accessKey": "id", "secretKey": "key"}],
-  "actions": ["Admin", "Read", "Write", "List"]}]}' > "$folder/s3.json"
-weed server -dir "$folder/s3" -ip "$loopback" -master.telemetry=false -master.volumeSizeLimitMB 64 -volume.max 64 \
-  -volume.minFreeSpace 0 -filer.localSocket "$folder/filer.sock" \
-  -s3 -s3.config "$folder/s3.json" -s3.localSocket "$folder/s3.sock" > "$folder/weed.log" 2>&1 &
-unset AWS_CA_BUNDLE # rclone 1.60 fails if it is set, even without TLS
-export RCLONE_CONFIG=/dev/null NO_PROXY=$loopback AWS_EC2_METADATA_DISABLED=true
-export RCLONE_CONFIG_S3_TYPE=s3 RCLONE_CONFIG_S3_PROVIDER=SeaweedFS RCLONE_CONFIG_S3_ENDPOINT=http://$loopback:8333
-export RCLONE_CONFIG_S3_ACCESS_KEY_ID=id RCLONE_CONFIG_S3_SECRET_ACCESS_KEY=key
+# shellcheck source=tests/integration/s3.bash
+. "$(dirname "$0")/s3.bash"
 
 node_up 1
 # Large enough for a multipart upload.
@@ -74,6 +50,9 @@ full:rcat) head -c 1000 > /dev/null; echo "Failed to rcat: bucket quota exceeded
 kill:rcat) head -c 1000 | $(command -v rclone) "\$@"; kill -9 \$PPID ;;
 lose:moveto) ;;
 cold:cat) [[ \$* == *.partial ]] && exec $(command -v rclone) "\$@"; echo "Failed to cat: archived" >&2; exit 1 ;;
+append:delete | append:deletefile) echo "ERROR : Couldn't delete: AccessDenied" >&2; exit 1 ;;
+append:moveto) $(command -v rclone) copyto "\${@:2}"; echo "ERROR : Couldn't delete: AccessDenied" >&2; exit 1 ;;
+count:*) echo "\$1" >> "$folder/calls"; exec $(command -v rclone) "\$@" ;;
 silent:lsf) sleep 7; echo "Failed to lsf: connection refused" >&2; exit 1 ;;
 *) exec $(command -v rclone) "\$@" ;;
 esac
@@ -120,3 +99,31 @@ node_start 3 --restore "$folder/journaled"
 await "the restored node" 180 node_answers 3
 [ "$(souk_at 3 backup replay rclone:vault: -o json | jq .locations)" = 1 ] || fail "the replay"
 echo "ok - an encrypted journal is replayed"
+node_kill 2 3
+backup_is 1 .forgotten forget-journal
+
+# A key that can neither create the bucket nor delete in it.
+export RCLONE_CONFIG_S3_ACCESS_KEY_ID=tenant RCLONE_CONFIG_VAULT_REMOTE=s3:shop/locked
+for number in {1..12}; do
+  souk_at 1 location put "store-$number" > /dev/null || fail "a location"
+  FAULT=append PATH=$folder/faulty:$PATH backup_is 1 .restore_time archive rclone:vault: --once
+done
+FAULT=append PATH=$folder/faulty:$PATH backup_is 1 .recorded run rclone:vault:
+[ "$(rclone lsf vault: | grep -c partial)" = 1 ] || fail "stored: $(rclone lsf vault:)"
+FAULT=append PATH=$folder/faulty:$PATH refused AccessDenied souk_at 1 backup run rclone:vault: --keep 1
+FAULT=count PATH=$folder/faulty:$PATH backup_is 1 '.archive_files == 11' \
+  fetch rclone:vault: "$folder/archived" --name "$(names rclone:vault: | cut -d ' ' -f 1)" --until now
+[ "$(wc -l < "$folder/calls")" -le 6 ] || fail "the fetch ran rclone $(xargs < "$folder/calls")"
+node_start 4 --restore "$folder/archived"
+await "the restored node" 180 node_answers 4
+souk_at 4 location get store-12 > /dev/null || fail "the last location is not restored"
+echo "ok - an encrypted archive works without the rights to create a bucket or delete, and is fetched in bulk"
+
+newest=$(rclone lsf vault:archive | sort | tail -n 1)
+for number in {10..30}; do echo old > "$folder/s3.old" && install -D "$folder/s3.old" "$folder/old/10000000000$number-1000000000000-${newest#*-*-}"; done
+rclone copy --s3-no-check-bucket "$folder/old" vault:archive
+rm "$folder/calls"
+FAULT=count PATH=$folder/faulty:$PATH backup_is 1 '.pruned_archive_files >= 21' run rclone:vault: --keep 1
+[ "$(grep -cx delete "$folder/calls")" = 1 ] || fail "pruning ran rclone $(xargs < "$folder/calls")"
+! rclone lsf vault:archive | grep -q ^1000 || fail "old files stay"
+echo "ok - the archive is pruned in bulk"

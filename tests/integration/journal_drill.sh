@@ -3,7 +3,6 @@
 # targets: soukd souk
 # timeout: 600
 # all: only
-# ci: always
 # Every volume is destroyed under load. A backup and its journal bring the orders back.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"
@@ -17,11 +16,6 @@ vault=$folder/vault
 export SOUK_FOLDER=$folder SOUK_BIN=$bin
 
 step() { SOUK_STEP=$1 python_with journal_drill.py "${@:2}"; }
-audited() { souk_at "$1" stock audit > "$folder/audit.out" 2>&1 || fail "audit: $(cat "$folder/audit.out")"; }
-backup_is() { # NODE CONDITION ARGUMENT...
-  souk_at "$1" backup "${@:3}" -o json > "$folder/out.json" 2> "$folder/out.err" || fail "backup ${*:3}: $(< "$folder/out.err")"
-  jq -e "$2" "$folder/out.json" > /dev/null || fail "backup ${*:3}: $(< "$folder/out.json")"
-}
 fetch() { "$bin/souk" backup fetch "$vault" "$folder/$1" "${@:2}" > /dev/null || fail "backup fetch"; }
 
 cluster_form
@@ -38,6 +32,7 @@ refused "replay first" souk_at 4 backup journal "$vault" --once
 refused "no journal of the restored backup" souk_at 4 backup replay "$folder/elsewhere"
 mv "${segments[2]}" "$folder/aside"
 refused "are missing" souk_at 4 backup replay "$vault"
+refused "missing" "$bin/souk" backup verify "$vault" --name "$(names "$vault" | cut -d ' ' -f 1)"
 head -n -1 "$folder/aside" > "${segments[2]}"
 refused "damaged or truncated" souk_at 4 backup replay "$vault"
 sed '1s/:/: /' "$folder/aside" > "${segments[2]}"
@@ -108,9 +103,10 @@ segments=("$vault"/journal/*.journal)
 : > "${segments[-1]}"
 backup_is 9 .complete_time journal "$vault" --once
 grep -q "has a gap" "$folder/out.err" || fail "the shipper passed a damaged segment silently"
-old=$vault/journal/1000000000000-$(basename "${segments[0]}" | cut -d - -f 2-)
+old=$vault/journal/1000000000000-$(basename "${segments[-1]}" | cut -d - -f 2-)
 cp "${segments[0]}" "$old"
 backup_is 9 '.pruned_segments == 1' run "$vault" --keep 9
+[ -e "${segments[0]}" ] || fail "a segment of another timeline is pruned"
 [ ! -e "$old" ] || fail "a segment from before the oldest backup stays"
 metric() { curl -s --noproxy '*' "http://$loopback:$(port 9 admin)/metrics" | awk '$1 == "souk_journal_shipped_timestamp_seconds" { print $2 }'; }
 [ "$(metric)" -gt $(($(date +%s) - 60)) ] || fail "the metric is $(metric)"

@@ -122,6 +122,8 @@ for leader in 1 2; do
   all_verified 2
   page_continues 1 "$(first_page 2)"
   [ "$from" = 0.1 ] || holds_at 1 "$(quote 2)" > /dev/null || fail "the older node refuses a quote"
+  [ "$old_level" -lt 4 ] || { souk_at 2 backup archive "$folder/vault" --once --retry-for 2s 2>&1 || true; } |
+    grep -q "upgrade" || fail "the archive does not wait for the older node"
   level_rises || continue
   refuses_to_finalize 3 "node 1 runs an earlier release"
   [ "$from" = 0.1 ] || "$new/souk" --address "$(address 1)" cluster finalize --dry-run 2>&1 > /dev/null |
@@ -163,6 +165,8 @@ fi
 [ "$old_level" -ge 4 ] || ! souk_at 1 limit set neighbour_list_max_age_s 60 2> /dev/null ||
   fail "lists were enabled before finalizing"
 finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
+archive() { souk_at 1 backup archive "$folder/vault" --once > "$folder/archive.out" 2>&1 || fail "$(< "$folder/archive.out")"; }
+[ "$old_level" -lt 4 ] || { souk_at 1 backup forget-journal > /dev/null && archive; }
 [ "$from" = 0.1 ] || earlier_quote=$(quote 1)
 while_shopping final finalize
 judged final 3
@@ -173,6 +177,18 @@ souk_at 1 hold fulfil "$order" CUP JUG POT > /dev/null || fail "an order of the 
 souk_at 2 hold return "$order" JUG POT > /dev/null || fail "an order of the release takes no return"
 all_verified 1
 echo "ok - finalize under load leaves the cluster at level $new_level, and can be repeated"
+
+if [ "$old_level" -ge 4 ]; then
+  archive
+  ! grep -q warning "$folder/archive.out" || fail "$(< "$folder/archive.out")"
+  souk_at 1 backup fetch "$folder/vault" "$folder/fetched" > /dev/null || fail "backup fetch"
+  node_up 7 --restore "$folder/fetched"
+  level_is 7 "$new_level" || fail "the restored node is not finalized"
+  diff <(souk_at 1 hold get "$order") <(souk_at 7 hold get "$order") >&2 || fail "the restored order differs"
+  souk_at 7 stock audit > "$folder/audit.out" 2>&1 || fail "audit: $(< "$folder/audit.out")"
+  node_kill 7
+  echo "ok - a backup from before finalizing and its archive restore the finalized cluster"
+fi
 
 if [ "$from" = 0.2 ]; then
   { holds_at 3 "$earlier_quote" 2>&1 || true; } | grep -q QUOTE_EXPIRED || fail "a quote without a secret is accepted"

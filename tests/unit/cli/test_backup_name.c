@@ -23,6 +23,17 @@ TEST(backup_name, has_a_golden_form)
     EXPECT(backup_name_parse(text, &name) && name.partial);
 }
 
+TEST(backup_name, a_restored_cluster_adds_its_timeline)
+{
+    struct backup_name name;
+    EXPECT(backup_name_parse("souk-20260301T020003.045Z-0a2b3c4d-0f1e2d3c4b5a6978.souk",
+                             &name));
+    EXPECT_EQ(name.store, 0x0a2b3c4d);
+    EXPECT_EQ(name.timeline, 0x0f1e2d3c4b5a6978);
+    EXPECT(!backup_name_parse("souk-20260301T020003.045Z-0a2b3c4d-0000000000000000.souk",
+                              &name));
+}
+
 TEST(backup_name, rejects_what_only_resembles_one)
 {
     static const char *const foreign[] = {"",
