@@ -1,31 +1,17 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backup and restore of one node, at two sizes; the smaller is the larger one's peer."""
-import os
 import shutil
-import subprocess
 import time
 from pathlib import Path
 
-from lib import Case, Peer, Sample, Unavailable
+from lib import Case, Peer, Sample
 from lib.context import Context
+from lib.programs import measured
 
 TITLE = "souk backup create and soukd --restore at 100,000 and 1,000,000 levels"
 ROUNDS = 3
 SIZES = (100_000, 1_000_000)
 SMOKE_SIZES = (1_000, 10_000)  # for --seconds below 2
-
-
-def measured(command: list[object], levels: int) -> Sample:
-    """Levels per second, CPU per level, and the program's peak memory."""
-    started = time.monotonic()
-    with subprocess.Popen([str(part) for part in command], stdout=subprocess.DEVNULL,
-                          stderr=subprocess.DEVNULL) as process:
-        _, status, usage = os.wait4(process.pid, 0)
-    took = time.monotonic() - started
-    if status != 0:
-        raise Unavailable(f"{command[0]} failed with status {status}")
-    return Sample(levels / took, (usage.ru_utime + usage.ru_stime) * 1e6 / levels,
-                  extra={"seconds": took, "peak_mib": usage.ru_maxrss / 1024})
 
 
 class Store:
