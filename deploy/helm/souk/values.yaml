@@ -91,7 +91,9 @@ backup:
   keep: 14
   # Before pruning, read only this many of the kept backups, oldest first. 0 reads them all.
   recheck: 0
-  # Stores the changes between backups in backup.location, and replays them after a restore.
+  # Stores every change between backups in backup.location, so that a restore can return to any time.
+  archive: false
+  # Stores only orders and stock between backups, and replays them after a restore. Prefer `archive`.
   journal: false
   claim:
     size: 200Gi

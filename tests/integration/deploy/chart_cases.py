@@ -16,6 +16,7 @@ deploy = shutil.copytree(
 )
 chart = deploy / "helm/souk"
 TEMPLATE = ["helm", "template", "souk", chart, "--no-hooks", "--kube-version=1.30.0"]
+ARCHIVE = "backup.archive=true,backup.location=rclone:s:live"
 
 
 def fails(*command):
@@ -91,11 +92,48 @@ def a_copy_reads_another_location_and_writes_its_own():
     print("ok - a copy restores from one location and backs up to another")
 
 
+def run_script(container, souk, **env):
+    """Runs the container's command with SOUK as the body of that program. Returns the status and the calls."""
+    programs, calls = deploy.parent / "programs", deploy.parent / "calls"
+    programs.mkdir(exist_ok=True)
+    calls.write_text("")
+    for name, body in {"souk": souk, "soukd": ":", "rm": ":", "sleep": ":"}.items():
+        (programs / name).write_text(f'#!/bin/sh\necho "{name} $*" >> "$CALLS"\n{body}\n')
+        (programs / name).chmod(0o755)
+    env |= {each["name"]: each["value"] for each in container["env"] if "value" in each}
+    env |= {"PATH": f"{programs}:/usr/bin:/bin", "CALLS": str(calls)}
+    done = subprocess.run(container["command"], env=env, capture_output=True, timeout=60, check=False)
+    return done.returncode, calls.read_text().splitlines()
+
+
+def the_archive_follows_its_generation():
+    def pod(values, name="souk-archive"):
+        return render(f"{ARCHIVE},{values}")["Deployment", name]["spec"]["template"]
+
+    assert ("Deployment", "souk-archive") not in render("backup.location=rclone:s:live")
+    first = pod("backup.journal=true")
+    journal = pod("backup.journal=true", "souk-journal")
+    assert first["metadata"]["labels"] == journal["metadata"]["labels"] | {"app.kubernetes.io/component": "archive"}
+    restoring = pod("restore.generation=1,restore.backup=latest,restore.location=rclone:s:other")
+    assert restoring == pod("restore.generation=1") != first
+    (container,) = restoring["spec"]["containers"]
+    (address,) = (each["value"] for each in container["env"] if each["name"] == "SOUK_ADDRESS")
+    assert address == ",".join(f"souk-r1-{number}.$(DOMAIN):7400" for number in range(3))
+    silent_twice = '[ "$1" != backup ] || exit 7; [ "$(grep -c ^souk "$CALLS")" -gt 2 ]'
+    status, calls = run_script(container, silent_twice)
+    assert [call for call in calls if call.startswith("souk")] == [
+        *["souk call GetPlacement"] * 3, "souk backup archive rclone:s:live"], calls
+    assert status == 7
+    print("ok - the archive's pod waits for the nodes of its generation, and writes to backup.location")
+
+
 def bad_values_are_refused():
     for values, why in {
         "votres=6": "votres",
         "backup.kep=3": "kep",
         "backup.journal=true": "an object store",
+        "backup.archive=true": "backup.archive: needs",
+        f"{ARCHIVE},backup.enabled=false": "backup.archive: needs",
         "voters=2": "voters",
         "userId=0": "userId",
         r"podLabels.app\.kubernetes\.io/name=x": "the chart sets",
@@ -155,7 +193,7 @@ def options_render():
 
 def pod_options_reach_every_pod():
     values = ("podLabels.team=shop,podAnnotations.mesh=none,priorityClassName=high,userId=1000660000,"
-              "serviceAccountName=store,readers=1,restore.generation=1,restore.backup=latest")
+              "serviceAccountName=store,readers=1,restore.generation=1,restore.backup=latest," + ARCHIVE)
     text = run(*TEMPLATE, "--no-hooks=false", "--namespace=shop", f"--set={values}")
     accounts = {}
     for each in filter(None, yaml.safe_load_all(text)):
@@ -166,7 +204,7 @@ def pod_options_reach_every_pod():
             assert "team" not in str(each["spec"].get("selector"))
             accounts[each["metadata"]["name"]] = pod["spec"]["serviceAccountName"]
     assert {name for name in accounts if accounts[name] == "store"} == {
-        "souk-r1", "souk-r1-reader", "souk-backup", "souk-verify"}, accounts
+        "souk-r1", "souk-r1-reader", "souk-backup", "souk-archive", "souk-verify"}, accounts
     assert "souk.shop.svc,souk.shop.svc.cluster.local," in text
     assert "runAsUser" not in str(render("userId=auto"))
     print("ok - labels, annotations, priority and user reach every pod, and no selector")
@@ -256,6 +294,7 @@ def recreated_pods_get_the_working_revision():
 
 
 a_copy_reads_another_location_and_writes_its_own()
+the_archive_follows_its_generation()
 bad_values_are_refused()
 options_render()
 pod_options_reach_every_pod()

@@ -47,8 +47,10 @@
 {{- end }}
 {{- end }}
 
-{{- if and $v.backup.journal (not (and $v.backup.enabled $v.backup.location)) }}
-{{- fail "backup.journal: needs backup.enabled, and an object store in backup.location" }}
+{{- range $value := list "archive" "journal" }}
+{{- if and (get $v.backup $value) (not (and $v.backup.enabled $v.backup.location)) }}
+{{- fail (printf "backup.%s: needs backup.enabled, and an object store in backup.location" $value) }}
+{{- end }}
 {{- end }}
 {{- $generation := int $v.restore.generation }}
 {{- if and $v.restore.backup (not $generation) }}
