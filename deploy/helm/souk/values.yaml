@@ -104,11 +104,20 @@ restore:
   # The set of volumes in use. Raise it to an unused number for each restore, and keep it afterwards.
   generation: 0
   # The name of the backup to restore from backup.location, or "latest" if all there are of one
-  # store. Clear it afterwards.
+  # store. Clear it afterwards, together with the next three.
   backup: ""
+  # Return to the archive's last cut up to this time, such as 2026-03-01T14:05:00Z, or "now".
+  # Empty: the newest cut with "latest", and otherwise the named backup alone.
+  until: ""
+  # With "latest", the cluster to restore if several have written to the location: a TIMELINE of
+  # souk backup list.
+  timeline: ""
+  # Ignore the files after this time in the past. Set it if the source cluster is still archiving,
+  # because every voter must fetch the same files.
+  asOf: ""
   # rclone:REMOTE:PATH to restore from instead, for a copy of a cluster that still uses that location.
   location: ""
-  # The volume to which each voter downloads the backup. Empty: an emptyDir.
+  # The volume to which each voter downloads the backup and its archive. Empty: an emptyDir.
   scratch: {}
 
 monitoring:

@@ -17,6 +17,8 @@ deploy = shutil.copytree(
 chart = deploy / "helm/souk"
 TEMPLATE = ["helm", "template", "souk", chart, "--no-hooks", "--kube-version=1.30.0"]
 ARCHIVE = "backup.archive=true,backup.location=rclone:s:live"
+RESTORE = "restore.generation=1,restore.backup"
+TIME = "2026-03-01T14:05:00Z"
 
 
 def fails(*command):
@@ -127,6 +129,48 @@ def the_archive_follows_its_generation():
     print("ok - the archive's pod waits for the nodes of its generation, and writes to backup.location")
 
 
+def restore_of(values):
+    """The pods of the hook and of a voter, and the text that the controller records."""
+    made = resources(run(*TEMPLATE, "--no-hooks=false", f"--set={RESTORE}={values}"))
+    hook, voter = (made[key]["spec"]["template"]["spec"] for key in (("Job", "souk-verify"), ("StatefulSet", "souk-r1")))
+    return hook, voter, made["ConfigMap", "souk-manifest"]["data"]["restore"]
+
+
+def restore_values_reach_the_fetch():
+    zoned = "2026-03-01T16:00:00.250+01:00"
+    for values, location, options in [
+        (f"latest,{ARCHIVE}", "rclone:s:live", ""),
+        (f"b.souk,{ARCHIVE},restore.until=now", "rclone:s:live", " --name=b.souk --until=now"),
+        (f"b.souk,{ARCHIVE},backup.journal=true", "rclone:s:live", " --name=b.souk"),
+        (f"latest,restore.until={TIME}", "/backups", f" --until={TIME}"),
+        (f"latest,restore.location=rclone:s:other,restore.timeline=00c0ffee00c0ffee,restore.asOf={zoned}",
+         "rclone:s:other", f" --timeline=00c0ffee00c0ffee --as-of={zoned}"),
+    ]:
+        hook, voter, recorded = restore_of(f"{values},restore.scratch.emptyDir.sizeLimit=9Gi")
+        (verify,), (restore,) = hook["containers"], voter["initContainers"]
+        status, calls = run_script(restore, ":", BACKUP=recorded)
+        assert (status, calls[0]) == (0, f"souk backup fetch {location} /tmp/backup{options}"), calls
+        assert calls[1].startswith("soukd --restore=/tmp/backup "), calls
+        calls = [f"souk backup fetch {location} /tmp/verify{options}", "rm -rf /tmp/verify"]
+        assert run_script(verify, ":") == (0, calls)
+        assert run_script(verify, "exit 1") == (1, calls)
+        assert run_script(verify, ":", RESTORED=recorded) == (0, [])
+        volumes = {each["name"]: each for each in hook["volumes"]}
+        mounted = {each["mountPath"]: volumes[each["name"]] for each in verify["volumeMounts"]}
+        assert mounted["/tmp"]["emptyDir"] == {"sizeLimit": "9Gi"}
+        assert ("/backups" in mounted) == (location == "/backups")
+    print("ok - the hook and the voters fetch with the same time, timeline and name")
+
+    (verify,) = restore_of(f"latest,restore.until={TIME}")[0]["containers"]
+    assert run_script(verify, ":", RESTORED=restore_of("latest,restore.until=now")[2]) == (1, [])
+    print("ok - another time is refused for volumes that have been restored")
+
+    hook, _, recorded = restore_of("b.souk")
+    assert recorded == "b.souk"
+    assert run_script(hook["containers"][0], ":") == (0, ["souk backup verify /backups --name=b.souk"])
+    print("ok - without an archive, the hook verifies the backup in place")
+
+
 def bad_values_are_refused():
     for values, why in {
         "votres=6": "votres",
@@ -144,6 +188,16 @@ def bad_values_are_refused():
         "settings.sku_shards=12,shards.sku=4": "cannot be merged",
         "zones={a,b}": "an entry for each voter",
         "restore.backup=latest": "needs new volumes",
+        "restore.until=now": "restore.until: needs restore.backup",
+        "restore.timeline=original": "restore.timeline: needs restore.backup",
+        f"restore.asOf={TIME}": "restore.asOf: needs restore.backup",
+        f"{RESTORE}=latest,restore.until=yesterday": "until",
+        f"{RESTORE}=latest,restore.until={TIME} --name=x": "until",
+        f"{RESTORE}=latest,restore.asOf=now": "asOf",
+        f"{RESTORE}=latest,restore.timeline=abc": "timeline",
+        f"{RESTORE}=b.souk,restore.timeline=original": "its own timeline",
+        f"{RESTORE}=b.souk,{ARCHIVE}": "without its archive",
+        f"{RESTORE}=b.souk,restore.until=now,backup.journal=true,backup.location=rclone:s:live": "skip the journal",
         "tls.issuerRef.name=ca": "needs tls.source=cert-manager",
         "tls.source=cert-manager,tls.issuerRef.kind=ClusterIssuer": "needs a name",
         "tls.source=existing,tls.hosts={shop.example}": "tls.hosts",
@@ -295,6 +349,7 @@ def recreated_pods_get_the_working_revision():
 
 a_copy_reads_another_location_and_writes_its_own()
 the_archive_follows_its_generation()
+restore_values_reach_the_fetch()
 bad_values_are_refused()
 options_render()
 pod_options_reach_every_pod()

@@ -104,6 +104,30 @@ SOUK_TLS_KEY: /etc/souk/client-tls/tls.key
 {{- end }}
 {{- end }}
 
+{{/* Options of souk backup fetch, each after a space. The schema admits nothing that needs quoting. */}}
+{{- define "souk.restoreOptions" -}}
+{{- with .Values.restore.until }} --until={{ . }}{{ end }}
+{{- with .Values.restore.timeline }} --timeline={{ . }}{{ end }}
+{{- with .Values.restore.asOf }} --as-of={{ . }}{{ end }}
+{{- end }}
+
+{{/* The controller records this text, so that the same volumes are refused for another backup or time. */}}
+{{- define "souk.restorePoint" -}}
+{{ .Values.restore.backup }}{{ include "souk.restoreOptions" . }}
+{{- end }}
+
+{{/* Takes (list $ DIR). */}}
+{{- define "souk.fetch" -}}
+{{- $backup := (first .).Values.restore.backup -}}
+souk backup fetch "${SOUK_BACKUP_LOCATION:-/backups}" {{ last . }}
+{{- if ne $backup "latest" }} --name={{ $backup }}{{ end }}
+{{- include "souk.restoreOptions" (first .) }}
+{{- end }}
+
+{{- define "souk.scratchVolume" -}}
+{{ .Values.restore.scratch | default (dict "emptyDir" dict) | merge (dict "name" "scratch") | toJson }}
+{{- end }}
+
 {{- define "souk.rcloneSecret" -}}
 - secretRef: {name: {{ quote .Values.backup.secret }}, optional: true}
 {{- end }}
@@ -168,7 +192,7 @@ spec:
 {{- define "souk.manifestData" -}}
 cluster.yaml: {{ include "souk.manifest" . | toJson }}
 feature-level: {{ .Values.featureLevel | quote }}
-{{- with .Values.restore.backup }}
+{{- with include "souk.restorePoint" . }}
 restore: {{ quote . }}
 {{- end }}
 {{ (.Files.Glob "files/{api.bash,controller.sh,rollout.jq}").AsConfig }}

@@ -40,8 +40,12 @@ command:
     dir=/var/lib/souk
     # A node with a plan was interrupted, and the others count on its copy.
     if [ -n "${RESTORED-}" ] && { [ -e $dir/identity ] || [ ! -e $dir/restore-plan ]; }; then exit; fi
+    {{- if include "souk.restoreOptions" . }}
+    {{ include "souk.fetch" (list . "/tmp/backup") }}
+    {{- else }}
     [ "$BACKUP" = latest ] || name=--name=$BACKUP
     souk backup fetch "${SOUK_BACKUP_LOCATION:-/backups}" /tmp/backup ${name-}
+    {{- end }}
     soukd "$@" --restore=/tmp/backup --manifest=/etc/souk/manifest/cluster.yaml --no-serve
     rm -r /tmp/backup
   - restore

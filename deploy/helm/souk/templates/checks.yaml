@@ -56,6 +56,22 @@
 {{- if and $v.restore.backup (not $generation) }}
 {{- fail "restore.backup: a restore needs new volumes; raise restore.generation by one" }}
 {{- end }}
+{{- /* A value that stayed behind would apply to the next restore. */}}
+{{- range $value := list "until" "timeline" "asOf" }}
+{{- if and (get $v.restore $value) (not $v.restore.backup) }}
+{{- fail (printf "restore.%s: needs restore.backup; after a restore, clear both" $value) }}
+{{- end }}
+{{- end }}
+{{- $named := and $v.restore.backup (ne $v.restore.backup "latest") }}
+{{- if and $named $v.restore.timeline }}
+{{- fail "restore.timeline: a named backup has its own timeline; leave it out, or set restore.backup=latest" }}
+{{- end }}
+{{- if and $named $v.backup.archive (not $v.backup.journal) (not $v.restore.until) }}
+{{- fail "restore.until: without it, a named backup is restored without its archive; set it to now or a time, or clear restore.backup if that restore has ended" }}
+{{- end }}
+{{- if and $v.restore.until $v.backup.journal (not $v.backup.archive) }}
+{{- fail "restore.until: the restore would skip the journal; leave it out with backup.journal" }}
+{{- end }}
 {{- /* lookup finds nothing under `helm template`, and so under Argo CD. */}}
 {{- $controller := lookup "apps/v1" "Deployment" .Release.Namespace "souk-controller" }}
 {{- $live := dig "metadata" "annotations" "souk.dev/restore-generation" "0" ($controller | default dict) | int }}

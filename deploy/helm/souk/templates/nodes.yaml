@@ -112,7 +112,7 @@ spec:
         # Optional, so that a pod of this revision still starts after the restore, when the map is gone.
         - name: manifest
           configMap: {name: {{ include "souk.manifestName" $ }}, optional: true}
-        - {{ $v.restore.scratch | default (dict "emptyDir" dict) | merge (dict "name" "scratch") | toJson }}
+        - {{ include "souk.scratchVolume" $ }}
         {{- if not (include "souk.restoreLocation" $) }}
         - name: backups
           persistentVolumeClaim: {claimName: souk-backups, readOnly: true}

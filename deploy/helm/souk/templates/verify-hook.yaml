@@ -1,5 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 {{- if .Values.restore.backup }}
+{{- /* Only the voters' own command shows whether an archive reaches the time, and on which timeline. */}}
+{{- $fetches := or .Values.backup.archive (include "souk.restoreOptions" .) }}
+{{- $claim := not (include "souk.restoreLocation" .) }}
 # Reads the whole backup before Helm changes anything.
 apiVersion: batch/v1
 kind: Job
@@ -29,21 +32,36 @@ spec:
                 echo "these volumes were restored from $RESTORED; raise restore.generation by one"
                 exit 1
               fi
+              {{- if $fetches }}
+              trap 'rm -rf /tmp/verify' EXIT
+              {{ include "souk.fetch" (list . "/tmp/verify") }}
+              {{- else }}
               [ "$BACKUP" = latest ] || name=--name=$BACKUP
               exec souk backup verify "${SOUK_BACKUP_LOCATION:-/backups}" ${name-}
+              {{- end }}
           env:
-            - {name: BACKUP, value: {{ quote .Values.restore.backup }}}
+            - {name: BACKUP, value: {{ include "souk.restorePoint" . | quote }}}
             {{- include "souk.restoredEnv" . | nindent 12 }}
             {{- include "souk.restoreLocationEnv" . | nindent 12 }}
           envFrom: {{- include "souk.rcloneSecret" . | nindent 12 }}
           resources:
             requests: {cpu: 500m, memory: 512Mi}
             limits: {memory: 512Mi}
-      {{- if not (include "souk.restoreLocation" .) }}
+      {{- if or $fetches $claim }}
           volumeMounts:
+            {{- if $fetches }}
+            - {name: scratch, mountPath: /tmp}
+            {{- end }}
+            {{- if $claim }}
             - {name: backups, mountPath: /backups, readOnly: true}
+            {{- end }}
       volumes:
+        {{- if $fetches }}
+        - {{ include "souk.scratchVolume" . }}
+        {{- end }}
+        {{- if $claim }}
         - name: backups
           persistentVolumeClaim: {claimName: souk-backups, readOnly: true}
+        {{- end }}
       {{- end }}
 {{- end }}
