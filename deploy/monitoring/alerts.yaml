@@ -218,7 +218,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "A restore would lose the orders of the last {{ $value | humanizeDuration }}."
+          summary: "A restore would lose the writes of the last {{ $value | humanizeDuration }}."
           runbook: docs/monitoring.md#soukjournalold
       - alert: SoukOverloaded
         expr: rate(souk_rpc_shed_total[5m]) > 0.01 * rate(souk_rpc_started_total[5m])
