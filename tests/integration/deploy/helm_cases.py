@@ -2,6 +2,7 @@
 """The chart, by the commands of docs/kubernetes.md: helm_cases.py FOLDER BUILD RELEASED [STAGE...]"""
 
 import collections
+import datetime
 import json
 import sys
 import time
@@ -222,6 +223,12 @@ def volumes():
     print("ok - growing the volumes, a later upgrade and a rollback stop no pod")
 
 
+def restore_alone(name, generation=1):
+    """The commands for a location that has no archive."""
+    changes = {"NAME": name, "generation=1": f"generation={generation}", ",restore.until=now": ""}
+    return manual("restore.generation=1", changes)
+
+
 def restore():
     count, reader_count = voters(), len(site.nodes()) - voters()
     site.start_object_store()
@@ -238,12 +245,12 @@ def restore():
 
     before, claims, earlier = site.nodes(), site.claims(), revision()
     empty_cluster = site.souk("status")["cluster_id"]
-    site.refused(manual("restore.generation=1", {"NAME": "souk-absent.souk"}), "souk-verify")
+    site.refused(restore_alone("souk-absent.souk"), "souk-verify")
     site.refused(f"{UPGRADE} --set restore.generation=1", "would be empty")
     assert site.nodes() == before and site.claims() == claims
     print("ok - a restore of a backup that cannot be verified changes nothing")
 
-    shell(manual("restore.generation=1", {"NAME": name}))
+    shell(restore_alone(name))
     site.await_pods(count, reader_count, "souk-r1")
     site.check_writes(written)
     assert site.souk("status")["cluster_id"] != old_cluster
@@ -266,7 +273,7 @@ def restore():
     shell(manual("helm rollback", {"REVISION": earlier}))
     site.await_pods(count, reader_count)
     assert site.souk("status")["cluster_id"] == empty_cluster
-    site.refused(manual("restore.generation=1", {"NAME": name}), "generation 1 exist")
+    site.refused(restore_alone(name), "generation 1 exist")
     print("ok - a rollback returns to the earlier volumes, and no restore reuses the others")
 
     claims, certificate = site.claims(), site.secret("souk-client-tls")
@@ -298,7 +305,7 @@ def journal():
     site.souk("stock", "set", "JOURNALED", "dock", "7")
     await_round()
     name = max(word for log in site.folder.glob("souk-journal-*.log") for word in log.read_text().split() if word.endswith(".souk"))
-    shell(manual("restore.generation=1", {"NAME": name, "generation=1": "generation=3"}))
+    shell(restore_alone(name, 3))
     site.await_pods(count, reader_count, "souk-r3")
     await_round()
     level = site.souk("call", "GetStockLevel", '{"skuId": "JOURNALED", "locationId": "dock"}')["level"]
@@ -306,5 +313,102 @@ def journal():
     print("ok - the journal's pod replays what followed the backup, and ships again")
 
 
+def pods_of(deployment):
+    return [name for name in site.kubelet.pods if name.startswith(f"{deployment}-")]
+
+
+def await_archive():
+    """Returns the backup with which the archive of the current pod began."""
+
+    def continues():
+        logs = [site.folder / f"{name}.log" for name in pods_of("souk-archive")]
+        return len(logs) == 1 and logs[0].exists() and "stored up to" in logs[0].read_text()
+
+    until("the archive to begin", continues)
+    return site.backups()[-1]
+
+
+def await_cut(backup):
+    """Returns the time of a stored cut that has every write acknowledged so far."""
+    now = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=1)
+
+    def reached():
+        (end,) = (row["restorable_until"] for row in site.backups() if row["name"] == backup["name"])
+        return datetime.datetime.fromisoformat(end) > now and end
+
+    return until("a cut of the archive", reached)
+
+
+def stop_archive():
+    shell(manual("delete deployment souk-archive"))
+    until("the archive's pod to go", lambda: not pods_of("souk-archive"))
+
+
+def skus():
+    return {sku["sku_id"] for sku in site.souk("sku", "list")["skus"]}
+
+
+def archive():
+    if stages and not {"restore", "journal"} & set(stages):
+        site.start_object_store()
+    site.load.process.kill()
+    count, reader_count = voters(), len(site.nodes()) - voters()
+    shell(f"{UPGRADE} --set backup.journal=false,restore.backup= && {WAIT}")  # of earlier stages
+    until("the journal's pod to go", lambda: not pods_of("souk-journal"))
+    site.souk("backup", "forget-journal")
+
+    shell(manual("backup.archive=true"))
+    backup = await_archive()
+    site.start_load("A")  # so no backup has these SKUs
+    until("some writes", lambda: len(site.acknowledged()) > 5)
+    early = site.acknowledged()
+    before_mistake = await_cut(backup)
+    site.souk("sku", "put", "MISTAKE")
+    written = site.acknowledged() | {"MISTAKE"}
+    await_cut(backup)
+    site.load.process.kill()
+    site.lose_volumes(*site.nodes())
+    site.await_pods(count, reader_count)
+    assert not skus()
+    until("a backup of the empty cluster", lambda: site.backups()[-1]["store"] != backup["store"])
+
+    before, claims = site.nodes(), site.claims()
+    stop_archive()
+    site.refused(manual("restore.until=now", {"NAME": "latest", "generation=1": "generation=4"}), "souk-verify")
+    assert any("different stores" in log.read_text() for log in site.folder.glob("souk-verify-*.log"))
+    site.refused(restore_alone(backup["name"], 4), "without its archive")
+    assert site.nodes() == before and site.claims() == claims
+    print("ok - a restore takes neither the empty cluster's backup, nor a backup without its archive")
+
+    shell(manual("restore.until=now", {"NAME": backup["name"], "generation=1": "generation=4"}))
+    site.await_pods(count, reader_count, "souk-r4")
+    site.check_writes(written)
+    print(f"ok - every volume is lost, and the archive restores all {len(written)} writes before its last cut")
+
+    restored = await_archive()
+    assert restored["store"] == backup["store"] and restored["timeline"] != backup["timeline"], restored
+    site.souk("sku", "put", "RESTORED")
+    await_cut(restored)
+    print("ok - the restored cluster archives on its own timeline")
+
+    site.refused(f"{UPGRADE} --set restore.until={before_mistake}", "souk-verify")
+    assert any("--until=now; raise" in log.read_text() for log in site.folder.glob("souk-verify-*.log"))
+    stop_archive()
+    point = f"{before_mistake} --set-string restore.timeline={backup['timeline']}"
+    shell(manual("restore.generation=2", {"generation=2": "generation=5", "2026-03-01T14:05:00Z": point}))
+    site.await_pods(count, reader_count, "souk-r5")
+    site.check_writes(early)
+    assert not {"MISTAKE", "RESTORED"} & skus()
+    print("ok - a restore to an earlier time needs new volumes, and leaves out the later writes")
+
+    rewound = await_archive()
+    assert rewound["timeline"] not in (backup["timeline"], restored["timeline"]), rewound
+    shell(manual("restore.backup=\n"))
+    assert not any("initContainers" in pod.pod["spec"] for pod in site.nodes().values())
+    await_cut(site.backups()[-1])
+    site.check_writes(early)
+    print("ok - the archive continues after the restore's values are cleared")
+
+
 install()
-run_stages([scale, upgrade, bad_image, at_once, eviction, readers, volumes, restore, journal], stages)
+run_stages([scale, upgrade, bad_image, at_once, eviction, readers, volumes, restore, journal, archive], stages)

@@ -157,7 +157,7 @@ def restore():
         "kustomization.yaml",
         lambda it: it["configMapGenerator"][0].update(literals=["restore=latest"]),
     )
-    shell(manual("--cascade=foreground"))
+    shell(manual("name=souk --cascade=foreground"))
     apply()
     site.await_pods(3, 1)
     site.check_writes(written, service="souk-reader")

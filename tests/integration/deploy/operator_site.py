@@ -22,7 +22,7 @@ S3_PORT = 8333
 # Stands for a build that passes the controller's checks and then fails as a node.
 BROKEN_SOUKD = '#!/bin/sh\ncase "$*" in *--print-config*) exit 0 ;; esac\nexit 1\n'
 LOAD = """for ((n = 0; ; n++)); do
-  if souk sku put "S$n" --name Mug > /dev/null; then echo "acknowledged S$n"; else echo failed; fi
+  if souk sku put "$1$n" --name Mug > /dev/null; then echo "acknowledged $1$n"; else echo failed; fi
   sleep 1
 done"""
 
@@ -112,6 +112,13 @@ class Site:
         )
         until("the object store", lambda: sandbox.http_status(self.env["S3_ENDPOINT"]))
 
+    def backups(self):
+        """The rows of souk backup list, oldest first."""
+        env = self.env | self.secret("souk-backup") | {"AWS_EC2_METADATA_DISABLED": "true"}
+        (location,) = re.findall(r"backup\.location=(\S+)", self.manual("helm install"))
+        time.sleep(1)  # callers poll, and each listing runs rclone several times
+        return json.loads(run(self.network.bin / "souk", "backup", "list", location, "-o", "json", env=env))["backups"]
+
     def await_job(self, name):
         def ended():
             job = self.api.call("GET", f"/apis/batch/v1/namespaces/souk/jobs/{name}")
@@ -152,8 +159,8 @@ class Site:
     def members(self):
         return {node["name"]: node for node in self.souk("call", "GetPlacement")["nodes"]}
 
-    def start_load(self):
-        self.load = self.client("load", ["bash", "-c", LOAD])
+    def start_load(self, prefix="S"):
+        self.load = self.client("load", ["bash", "-c", LOAD, "load", prefix])
         until("a first write", self.acknowledged)
 
     def acknowledged(self):
