@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "shard/backup/archive_file.h"
 
-#include "shard/base/encode.h"
+#include "shard/base/wire.h"
 
 #define ARCHIVE_MAGIC "SOUKARC"
 
@@ -9,13 +9,21 @@ enum {
     ARCHIVE_VERSION = 1,
 };
 
+/* Only the first entry of a page has its index. */
+static void archive_entry_wire(struct wire *wire, struct archive_entry *entry, bool first)
+{
+    if (first) {
+        wire_u64(wire, &entry->index);
+    } else {
+        WIRE_SET(wire, entry->index, entry->index + 1);
+    }
+    wire_u64(wire, &entry->term);
+    wire_slice(wire, &entry->payload);
+}
+
 void archive_page_add(struct buffer *contents, const struct archive_entry *entry)
 {
-    if (contents->size == 0) {
-        encode_varint(contents, entry->index);
-    }
-    encode_varint(contents, entry->term);
-    encode_bytes(contents, entry->payload);
+    archive_entry_wire(WIRE_WRITER(contents), WIRE_MUTABLE(entry), contents->size == 0);
 }
 
 enum status archive_write_header(struct backup_writer *writer,
@@ -28,7 +36,7 @@ enum status archive_write_header(struct backup_writer *writer,
     for (size_t i = 0; i < 2; i++) {
         buffer_clear(&one);
         archive_cut_encode(cuts[i], &one);
-        encode_bytes(&header, buffer_slice(&one));
+        wire_bytes(WIRE_WRITER(&header), buffer_slice(&one));
     }
     const enum status status = frames_write(writer, FRAME_HEADER, buffer_slice(&header));
     buffer_close(&header);
@@ -49,7 +57,8 @@ struct archive_reader {
 static enum status archive_read_header(struct frame_reader *frames,
                                        struct archive_summary *summary)
 {
-    struct reader header;
+    struct reader header = {0};
+    struct wire *wire = WIRE_RESUME(&header, NULL);
     uint8_t version;
     bool matches;
     TRY(frames_read_start(frames, ARCHIVE_MAGIC, &matches, &version));
@@ -60,10 +69,11 @@ static enum status archive_read_header(struct frame_reader *frames,
     if (version == ARCHIVE_VERSION) {
         TRY(frames_read(frames));
         reader_init(&header, buffer_slice(&frames->payload));
-        status = archive_cut_decode(read_bytes(&header), &summary->previous);
+        status =
+            archive_cut_decode(wire_bytes(wire, (struct slice){0}), &summary->previous);
     }
     if (status == STATUS_OK) {
-        status = archive_cut_decode(read_bytes(&header), &summary->cut);
+        status = archive_cut_decode(wire_bytes(wire, (struct slice){0}), &summary->cut);
     }
     if (status == STATUS_VERSION) {
         return problem_set(frames->problem, status, "",
@@ -110,26 +120,24 @@ static enum status archive_read_page(struct archive_reader *reader)
     const struct slice page = buffer_slice(&reader->frames.payload);
     const uint64_t shard_id = backup_page_shard(page);
     const bool wanted = visitor->entry != NULL && shard_id == visitor->shard_id;
-    struct reader entries;
     if (!wanted && !visitor->verifies) {
         return STATUS_OK;
     }
     if (!backup_page_decode(page, &reader->contents)) {
         return frames_damaged(&reader->frames);
     }
-    reader_init(&entries, buffer_slice(&reader->contents));
-    const uint64_t first_index = read_varint(&entries);
-    struct archive_entry entry = {.index = first_index - 1};
+    struct wire *entries = WIRE_READER(buffer_slice(&reader->contents), NULL);
+    struct archive_entry entry = {0};
+    uint64_t count = 0;
     do {
-        entry.index++;
-        entry.term = read_varint(&entries);
-        entry.payload = read_bytes(&entries);
-        if (entries.failed) {
+        archive_entry_wire(entries, &entry, count++ == 0);
+        if (!wire_ok(entries)) {
             return frames_damaged(&reader->frames);
         }
         TRY(wanted ? visitor->entry(visitor->context, &entry) : STATUS_OK);
-    } while (reader_left(&entries) > 0);
-    return !visitor->verifies || archive_page_fits(reader, shard_id, first_index, &entry)
+    } while (wire_unread(entries).size > 0);
+    return !visitor->verifies ||
+                   archive_page_fits(reader, shard_id, entry.index + 1 - count, &entry)
                ? STATUS_OK
                : frames_damaged(&reader->frames);
 }

@@ -8,6 +8,7 @@
 #include "shard/base/assert.h"
 #include "shard/base/encode.h"
 #include "shard/base/hash.h"
+#include "shard/base/wire.h"
 
 enum {
     FRAME_HEAD_BYTES = 5,
@@ -25,7 +26,7 @@ static uint64_t frame_checksum(uint64_t previous, uint8_t kind, struct slice pay
 void backup_page_encode(uint64_t shard_id, struct slice contents, struct buffer *out)
 {
     size_t bound = ZSTD_compressBound(contents.size);
-    encode_varint(out, shard_id);
+    wire_u64(WIRE_WRITER(out), &shard_id);
     size_t size = ZSTD_compress(buffer_extend(out, bound), bound, contents.data,
                                 contents.size, COMPRESSION_LEVEL);
     ASSERT(!ZSTD_isError(size));
@@ -34,21 +35,19 @@ void backup_page_encode(uint64_t shard_id, struct slice contents, struct buffer 
 
 uint64_t backup_page_shard(struct slice payload)
 {
-    struct reader page;
-    reader_init(&page, payload);
-    return read_varint(&page);
+    return wire_varint(WIRE_READER(payload, NULL), 0);
 }
 
 bool backup_page_decode(struct slice payload, struct buffer *out)
 {
-    struct reader page;
-    reader_init(&page, payload);
-    (void)read_varint(&page);
-    unsigned long long size = ZSTD_getFrameContentSize(page.next, reader_left(&page));
+    struct wire *page = WIRE_READER(payload, NULL);
+    (void)wire_varint(page, 0);
+    const struct slice packed = wire_unread(page);
+    unsigned long long size = ZSTD_getFrameContentSize(packed.data, packed.size);
     buffer_clear(out);
-    return !page.failed && size <= BACKUP_FRAME_BYTES_MAX &&
-           ZSTD_decompress(buffer_extend(out, size), size, page.next,
-                           reader_left(&page)) == size;
+    return wire_ok(page) && size <= BACKUP_FRAME_BYTES_MAX &&
+           ZSTD_decompress(buffer_extend(out, size), size, packed.data, packed.size) ==
+               size;
 }
 
 /* --- Writing --------------------------------------------------------------------------- */

@@ -34,8 +34,6 @@ ALLOWED = {
     "shard/customer/erased.c": "erased_mark",
     "shard/customer/orders.c": "orders_erase",
     "shard/inventory/query/token.c": "token_encode",
-    # These put a shard's id before a compressed frame.
-    "shard/backup/backup_format.c": "backup_page_encode|backup_unpack_page",
     # These join names with separators.
     "shard/inventory/delivery/delivery_list.c": "list_token",
     "shard/inventory/delivery/packing_list.c": "put_name|packing_append",
