@@ -152,7 +152,11 @@ size_t archive_names_select(const struct archive_names *names, int64_t backup_ms
     const size_t length = out->count;
     for (size_t i = last != NULL ? (size_t)(last - names->items) + 1 : 0;
          i < names->count; i++) {
-        archive_names_add(out, &names->items[i]);
+        /* A file that the next one covers was never recorded, and its upload may have been cut off. */
+        if (i + 1 == names->count ||
+            names->items[i + 1].previous_ms > names->items[i].previous_ms) {
+            archive_names_add(out, &names->items[i]);
+        }
     }
     return length;
 }

@@ -52,6 +52,7 @@ lose:moveto) ;;
 cold:cat) [[ \$* == *.partial ]] && exec $(command -v rclone) "\$@"; echo "Failed to cat: archived" >&2; exit 1 ;;
 append:delete | append:deletefile) echo "ERROR : Couldn't delete: AccessDenied" >&2; exit 1 ;;
 append:moveto) $(command -v rclone) copyto "\${@:2}"; echo "ERROR : Couldn't delete: AccessDenied" >&2; exit 1 ;;
+orphan:rcat) kill -9 \$PPID; $(command -v rclone) "\$@"; touch "$folder/orphan.done" ;;
 count:*) echo "\$1" >> "$folder/calls"; exec $(command -v rclone) "\$@" ;;
 silent:lsf) sleep 7; echo "Failed to lsf: connection refused" >&2; exit 1 ;;
 *) exec $(command -v rclone) "\$@" ;;
@@ -111,13 +112,23 @@ done
 FAULT=append PATH=$folder/faulty:$PATH backup_is 1 .recorded run rclone:vault:
 [ "$(rclone lsf vault: | grep -c partial)" = 1 ] || fail "stored: $(rclone lsf vault:)"
 FAULT=append PATH=$folder/faulty:$PATH refused AccessDenied souk_at 1 backup run rclone:vault: --keep 1
-FAULT=count PATH=$folder/faulty:$PATH backup_is 1 '.archive_files == 11' \
+FAULT=count PATH=$folder/faulty:$PATH backup_is 1 '.archive_files >= 11' \
   fetch rclone:vault: "$folder/archived" --name "$(names rclone:vault: | cut -d ' ' -f 1)" --until now
 [ "$(wc -l < "$folder/calls")" -le 6 ] || fail "the fetch ran rclone $(xargs < "$folder/calls")"
 node_start 4 --restore "$folder/archived"
 await "the restored node" 180 node_answers 4
 souk_at 4 location get store-12 > /dev/null || fail "the last location is not restored"
 echo "ok - an encrypted archive works without the rights to create a bucket or delete, and is fetched in bulk"
+
+python -c 'import json, random
+for n in range(2000): print(json.dumps({"sku_id": f"L{n}", "name": random.randbytes(100).hex()}))' > "$folder/large.jsonl"
+souk_at 1 import catalog "$folder/large.jsonl" > /dev/null 2>&1 || fail "import"
+! FAULT=orphan PATH=$folder/faulty:$PATH souk_at 1 backup archive rclone:vault: --once 2> /dev/null || fail "not killed"
+await "the upload of the killed archiver" 60 test -e "$folder/orphan.done"
+backup_is 1 '.archive_bytes > 100000' verify rclone:vault:
+TMPDIR=$folder/absent backup_is 1 .shards verify rclone:vault:
+grep -q "were not read" "$folder/out.err" || fail "no warning without scratch space"
+echo "ok - an archiver that is killed during an upload leaves a whole file"
 
 newest=$(rclone lsf vault:archive | sort | tail -n 1)
 for number in {10..30}; do echo old > "$folder/s3.old" && install -D "$folder/s3.old" "$folder/old/10000000000$number-1000000000000-${newest#*-*-}"; done

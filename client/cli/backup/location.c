@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -210,9 +211,48 @@ enum status location_open(const struct location *location, const char *name, boo
                : location_failed(problem, writes ? "write" : "open", path);
 }
 
+const char *location_scratch(void)
+{
+    const char *directory = getenv("TMPDIR");
+    return directory != NULL && directory[0] != '\0' ? directory : "/tmp";
+}
+
+FILE *location_spool(void)
+{
+    int file = open(location_scratch(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
+    file = file >= 0 ? file : memfd_create("spool", MFD_CLOEXEC);
+    return file >= 0 ? fdopen(file, "w+b") : NULL;
+}
+
+/* rclone would take the pipe of a killed writer for a complete file. */
+enum status location_open_spooled(const struct location *location, const char *name,
+                                  struct location_file *out_file, struct problem *problem)
+{
+    *out_file = (struct location_file){
+        .stream = location_spool(), .writes = true, .spooled = true};
+    location_path(location, name, out_file->path);
+    return out_file->stream != NULL
+               ? STATUS_OK
+               : location_failed(problem, "write", location_scratch());
+}
+
+static enum status location_upload(struct location_file *file, struct problem *problem)
+{
+    if (fflush(file->stream) == 0 && !ferror(file->stream)) {
+        return rclone_feed((const char *const[]){"rcat", "--", file->path, NULL},
+                           file->stream, problem);
+    }
+    const enum status status = location_failed(problem, "write", location_scratch());
+    (void)fclose(file->stream);
+    return status;
+}
+
 enum status location_finish(struct location_file *file, struct problem *problem)
 {
     enum status status = STATUS_OK;
+    if (file->spooled) {
+        return location_upload(file, problem);
+    }
     if (file->rclone.pid != 0) {
         return rclone_finish(&file->rclone, problem);
     }

@@ -34,6 +34,7 @@ struct location_file {
     FILE *stream;
     char path[PATH_MAX]; /* for messages */
     bool writes;
+    bool spooled; /* `stream` is a temporary file, which location_finish uploads */
     struct rclone rclone;
 };
 
@@ -55,6 +56,11 @@ struct location location_child(const struct location *location, const char *name
 MUST_USE enum status location_open(const struct location *location, const char *name,
                                    bool writes, struct location_file *out_file,
                                    struct problem *problem);
+/* Writes a file of a remote that appears whole or not at all, even if this process is killed. */
+MUST_USE enum status location_open_spooled(const struct location *location,
+                                           const char *name,
+                                           struct location_file *out_file,
+                                           struct problem *problem);
 /* OK: all that was written is stored, or the reading met no error. */
 MUST_USE enum status location_finish(struct location_file *file, struct problem *problem);
 void location_abort(struct location_file *file);
@@ -65,6 +71,10 @@ MUST_USE enum status location_remove(const struct location *location, const char
 /* Removes an unfinished file if it can. */
 void location_discard(const struct location *location, const char *name);
 
+/* TMPDIR, or /tmp. */
+const char *location_scratch(void);
+/* A file without a name in that directory or, failing that, in memory. NULL: see errno. */
+FILE *location_spool(void);
 /* False: see errno. */
 bool location_copy_stream(FILE *from, FILE *to);
 

@@ -109,13 +109,12 @@ enum status location_fetch_all(const struct location *location,
                                const struct location_names *names, const char *target,
                                struct location_copy *out_copy, struct problem *problem)
 {
-    const char *scratch = getenv("TMPDIR");
+    const char *scratch = location_scratch();
     *out_copy = (struct location_copy){.dir = target != NULL ? target : location->text};
     if (names->count == 0 || (target == NULL && location->remote == NULL)) {
         return STATUS_OK;
     }
     if (target == NULL) {
-        scratch = scratch != NULL && scratch[0] != '\0' ? scratch : "/tmp";
         (void)snprintf(out_copy->scratch, sizeof out_copy->scratch, "%s/souk-XXXXXX",
                        scratch);
         if (mkdtemp(out_copy->scratch) == NULL) {

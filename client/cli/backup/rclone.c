@@ -47,6 +47,22 @@ static int rclone_spawn(struct rclone *rclone, const char *const *words, int end
     return error;
 }
 
+static enum status rclone_started(struct rclone *rclone, int error,
+                                  struct problem *problem)
+{
+    if (error == 0) {
+        return STATUS_OK;
+    }
+    if (rclone->pipe != NULL) {
+        (void)fclose(rclone->pipe);
+    }
+    close(rclone->log);
+    *rclone = (struct rclone){0};
+    return problem_set(problem, STATUS_IO, "",
+                       "cannot run rclone: %s; install it and put it on PATH",
+                       strerror(error));
+}
+
 enum status rclone_start(struct rclone *rclone, const char *const *words, bool writes,
                          struct problem *problem)
 {
@@ -60,17 +76,22 @@ enum status rclone_start(struct rclone *rclone, const char *const *words, bool w
         error = rclone_spawn(rclone, words, ends[!writes], writes);
         close(ends[!writes]);
     }
-    if (error == 0) {
-        return STATUS_OK;
-    }
-    if (rclone->pipe != NULL) {
-        (void)fclose(rclone->pipe);
-    }
-    close(rclone->log);
-    *rclone = (struct rclone){0};
-    return problem_set(problem, STATUS_IO, "",
-                       "cannot run rclone: %s; install it and put it on PATH",
-                       strerror(error));
+    return rclone_started(rclone, error, problem);
+}
+
+enum status rclone_feed(const char *const *words, FILE *input, struct problem *problem)
+{
+    /* A descriptor shares its offset with the stream, and closing a stream may move that. */
+    const int file = fcntl(fileno(input), F_DUPFD_CLOEXEC, 0);
+    (void)fclose(input);
+    struct rclone rclone = {.command = words[0],
+                            .log = memfd_create("rclone", MFD_CLOEXEC)};
+    const int error = file >= 0 && rclone.log >= 0 && lseek(file, 0, SEEK_SET) == 0
+                          ? rclone_spawn(&rclone, words, file, true)
+                          : errno;
+    close(file);
+    TRY(rclone_started(&rclone, error, problem));
+    return rclone_finish(&rclone, problem);
 }
 
 /* Removes each `label` and the value after it. */
@@ -130,7 +151,7 @@ enum status rclone_finish(struct rclone *rclone, struct problem *problem)
     char log[RCLONE_LOG_TAIL_BYTES + 1];
     enum status status = STATUS_OK;
     int ended = -1;
-    bool flushed = fclose(rclone->pipe) == 0;
+    bool flushed = rclone->pipe == NULL || fclose(rclone->pipe) == 0;
     while (waitpid(rclone->pid, &ended, 0) < 0 && errno == EINTR) {
     }
     int code = WIFEXITED(ended) ? WEXITSTATUS(ended) : 128 + WTERMSIG(ended);

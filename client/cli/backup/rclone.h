@@ -19,6 +19,9 @@ struct rclone {
  * output. IO. */
 MUST_USE enum status rclone_start(struct rclone *rclone, const char *const *words,
                                   bool writes, struct problem *problem);
+/* Runs it to its end, with the whole of that regular file as its input. Closes the file. */
+MUST_USE enum status rclone_feed(const char *const *words, FILE *input,
+                                 struct problem *problem);
 /* Closes the pipe and waits. NOT_FOUND or IO, with the cause that rclone logged. */
 MUST_USE enum status rclone_finish(struct rclone *rclone, struct problem *problem);
 /* Ends it before it can take the closed pipe for the end of its input. */

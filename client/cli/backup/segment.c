@@ -85,11 +85,11 @@ enum status segment_prune(const struct location *location,
 
 enum status segment_create(struct segment *segment, struct problem *problem)
 {
-    *segment = (struct segment){.file = tmpfile()};
+    *segment = (struct segment){.file = location_spool()};
     return segment->file != NULL
                ? STATUS_OK
-               : problem_set(problem, STATUS_IO, "", "cannot create a file in /tmp: %s",
-                             strerror(errno));
+               : problem_set(problem, STATUS_IO, "", "cannot create a file in %.160s: %s",
+                             location_scratch(), strerror(errno));
 }
 
 void segment_close(struct segment *segment)

@@ -123,7 +123,9 @@ static bool archiver_wrote(struct archiver *archiver, enum status status)
 {
     if (status != STATUS_OK) {
         problem_set(&archiver->problem, status, "", "cannot write to %.200s: %s",
-                    archiver->location.text, strerror(errno));
+                    archiver->location.remote != NULL ? location_scratch()
+                                                      : archiver->location.text,
+                    strerror(errno));
     }
     return status == STATUS_OK;
 }
@@ -242,8 +244,9 @@ static bool archiver_store(struct archiver *archiver, const struct archive_cut *
                                                !archiver->cut_has_file},
                         name);
     (void)snprintf(written, sizeof written, "%s%s", name, renames ? BACKUP_PARTIAL : "");
-    if (location_open(&directory, written, true, &file, &archiver->problem) !=
-        STATUS_OK) {
+    if ((renames ? location_open(&directory, written, true, &file, &archiver->problem)
+                 : location_open_spooled(&directory, written, &file,
+                                         &archiver->problem)) != STATUS_OK) {
         return false;
     }
     struct backup_writer writer = {.file = file.stream};
@@ -252,14 +255,13 @@ static bool archiver_store(struct archiver *archiver, const struct archive_cut *
         archiver_write_entries(archiver, cut, &writer) &&
         archiver_write_privacy(archiver, &writer) &&
         archiver_wrote(archiver, backup_write_end(&writer));
-    if (!ok && archiver->problem.status == STATUS_OK) {
+    if (!ok) {
         location_abort(&file);
-    } else { /* after a broken pipe, this has rclone's reason */
-        ok = location_finish(&file, &archiver->problem) == STATUS_OK && ok;
     }
+    ok = ok && location_finish(&file, &archiver->problem) == STATUS_OK;
     ok = ok && (!renames || location_rename(&directory, written, name,
                                             &archiver->problem) == STATUS_OK);
-    if (!ok) {
+    if (!ok && renames) {
         location_discard(&directory, written);
     }
     archiver->file_bytes = writer.bytes;

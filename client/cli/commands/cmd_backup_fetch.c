@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "client/cli/backup/archive_files.h"
 #include "client/cli/backup/holdings.h"
@@ -235,6 +236,15 @@ static enum status verify_location(struct restore_point *point)
     TRY(backup_check(&point->location, point->file, NULL, NULL, &point->summary,
                      &point->problem));
     TRY(verify_no_loss(point));
+    if (point->location.remote != NULL && access(location_scratch(), W_OK) != 0 &&
+        point->names.count + point->holdings.journal.count > 0) {
+        fprintf(stderr,
+                "warning: the files after the backup were not read, because %s is not "
+                "writable; set TMPDIR\n",
+                location_scratch());
+        point->names.count = 0;
+        return STATUS_OK;
+    }
     if (cli_option(point->cli, "name") !=
         NULL) { /* its chain may have ended before the newest began */
         const struct archive_name *reach =

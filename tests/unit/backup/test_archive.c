@@ -175,4 +175,7 @@ TEST(archive_name, the_chain_passes_an_abandoned_file_and_ends_at_a_gap)
     EXPECT_EQ(chosen.items[1].time_ms, 40);
     EXPECT_EQ(chosen.count, 5);
     archive_names_close(&chosen);
+    EXPECT_EQ(archive_names_select(&names, 15, 25, &chosen), 1);
+    EXPECT_EQ(chosen.items[1].time_ms, 40);
+    archive_names_close(&chosen);
 }
