@@ -13,7 +13,7 @@ from runner import jobs, tiers
 
 ALWAYS = ["integration/split_sku", "integration/restore_cluster", "integration/upgrade_0_3",
           "integration/upgrade_0_4", "integration/journal_drill", "integration/kafka", "integration/purge",
-          "mutants/regressions", "sim/seeds", "api/asan"]
+          "integration/archive", "mutants/regressions", "sim/seeds", "api/asan"]
 
 
 def header_violations(header, text):

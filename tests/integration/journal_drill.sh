@@ -3,6 +3,7 @@
 # targets: soukd souk
 # timeout: 600
 # all: only
+# ci: always
 # Every volume is destroyed under load. A backup and its journal bring the orders back.
 # shellcheck source=tests/integration/cluster.bash
 . "$(dirname "$0")/cluster.bash"
