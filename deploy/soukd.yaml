@@ -351,5 +351,8 @@ clock_step_wait_s: 300
 # Unary requests slower than this are logged with per-stage timings; 0 disables the slow log (0..3600000 ms)
 slow_call_ms: 1000
 
+# Raft log that a node keeps until souk backup archive has stored it; also at most half of the room below disk_full_percent (0..68719476736 bytes)
+archive_log_max_bytes: 1073741824
+
 # Disk usage above which new writes fail with DISK_FULL (10..100 %)
 disk_full_percent: 90
