@@ -49,7 +49,7 @@ node_up 1
 await "the node to keep its log" 30 held -gt 0
 archived
 ! had_gap || fail "$(< "$folder/out.err")"
-await "the node to free its log" 30 held = 0
+await "the node to free its log" 30 held -eq 0
 echo "ok - a node keeps its log for the archive, also across a restart"
 
 write_mib B 12
@@ -89,5 +89,5 @@ backup_is 1 .forgotten forget-archive
 write_mib C 3
 node_stop 1
 node_up 1
-held = 0 || fail "the node keeps its log for a forgotten archive"
+held -eq 0 || fail "the node keeps its log for a forgotten archive"
 echo "ok - the archive can be switched off"

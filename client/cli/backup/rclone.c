@@ -136,7 +136,9 @@ static const char *rclone_cause(int log, char text[static RCLONE_LOG_TAIL_BYTES 
             *c = '\0';
             break;
         }
-        *c = *c == '\n' || *c == '\t' ? (char)' ' : *c < ' ' || *c > '~' ? (char)'?' : *c;
+        if (*c < ' ' || *c > '~') {
+            *c = *c == '\n' || *c == '\t' ? ' ' : '?';
+        }
     }
     for (size_t i = 0; i < sizeof ids / sizeof *ids; i++) {
         rclone_drop_values(message, ids[i]);

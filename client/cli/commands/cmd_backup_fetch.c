@@ -105,7 +105,7 @@ static bool point_read_options(struct restore_point *point, int64_t *out_as_of_m
     const char *timeline = cli_option(cli, "timeline");
     struct timespec now;
     (void)timespec_get(&now, TIME_UTC);
-    point->wish.now_ms = now.tv_sec * 1000 + now.tv_nsec / (1000 * 1000);
+    point->wish.now_ms = now.tv_sec * 1000 + now.tv_nsec / 1000 / 1000;
     point->wish.has_timeline = timeline != NULL;
     if (timeline != NULL && (cli_option(cli, "name") != NULL ||
                              !timeline_parse(timeline, &point->wish.timeline))) {
