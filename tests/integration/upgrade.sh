@@ -122,8 +122,8 @@ for leader in 1 2; do
   all_verified 2
   page_continues 1 "$(first_page 2)"
   [ "$from" = 0.1 ] || holds_at 1 "$(quote 2)" > /dev/null || fail "the older node refuses a quote"
-  [ "$old_level" -lt 4 ] || { souk_at 2 backup archive "$folder/vault" --once --retry-for 2s 2>&1 || true; } |
-    grep -q "upgrade" || fail "the archive does not wait for the older node"
+  ((old_level < 4 || leader != 1)) || { souk_at 2 backup archive "$folder/vault" --once --retry-for 2s 2>&1 || true; } |
+    grep -q "upgrade" || fail "the archive does not wait for an older leader"
   level_rises || continue
   refuses_to_finalize 3 "node 1 runs an earlier release"
   [ "$from" = 0.1 ] || "$new/souk" --address "$(address 1)" cluster finalize --dry-run 2>&1 > /dev/null |
