@@ -37,20 +37,36 @@ static enum status source_list(const char *dir, uint32_t store, struct archive_n
                    : problem_set(problem, STATUS_IO, "restore",
                                  "%.200s cannot be read: %s", dir, strerror(errno));
     }
-    bool mixed = false;
     while ((entry = readdir(listing)) != NULL) {
         if (archive_name_parse(entry->d_name, &name) && name.store == store) {
             archive_names_add(out, &name);
-            mixed = mixed || name.timeline != out->items[0].timeline;
         }
     }
     closedir(listing);
     archive_names_sort(out);
-    return mixed ? problem_set(problem, STATUS_INVALID, "restore",
+    return STATUS_OK;
+}
+
+static enum status source_choose(struct archive_source *source,
+                                 const struct backup_header *backup, int64_t until_ms,
+                                 struct archive_names *names, struct problem *problem)
+{
+    char later[sizeof source->dir + sizeof "/" ARCHIVE_LATER_DIRECTORY];
+    TRY(source_list(source->dir, backup_header_store(backup), names, problem));
+    for (size_t i = 1; i < names->count; i++) {
+        if (names->items[i].timeline != names->items[0].timeline) {
+            return problem_set(problem, STATUS_INVALID, "restore",
                                "%.140s has files of several timelines; restore a "
                                "directory that souk backup fetch has made",
-                               dir)
-                 : STATUS_OK;
+                               source->dir);
+        }
+    }
+    TRY(archive_chain_open(&source->chain, names, backup, until_ms, problem));
+    names->count = 0;
+    (void)snprintf(later, sizeof later, "%s/" ARCHIVE_LATER_DIRECTORY, source->dir);
+    TRY(source_list(later, backup_header_store(backup), names, problem));
+    archive_chain_add_foreign(&source->chain, names);
+    return STATUS_OK;
 }
 
 static enum status source_until(struct archive_source *source, const char *until,
@@ -69,9 +85,11 @@ static enum status source_until(struct archive_source *source, const char *until
     }
     *out_ms = INT64_MAX;
     source->has_until = until != NULL || file != NULL;
-    if (until != NULL && !archive_time_parse(until, out_ms)) {
-        return problem_set(problem, STATUS_INVALID, "until",
-                           "--until needs a time such as 2026-03-01T14:05:00Z");
+    if (until != NULL && (!archive_time_parse(until, out_ms) ||
+                          *out_ms > system_clock_wall_ms() + ARCHIVE_SKEW_MS)) {
+        return problem_set(
+            problem, STATUS_INVALID, "until",
+            "--until needs a past time with a zone, such as 2026-03-01T14:05:00Z");
     }
     return unreadable || (file != NULL && !archive_time_parse(fetched, out_ms))
                ? problem_set(problem, STATUS_CHECKSUM, "restore",
@@ -96,11 +114,7 @@ enum status archive_source_open(struct archive_source *source, const char *path,
                            "earlier one with souk backup fetch --until",
                            archive_time_format(backup->created_ms).text);
     }
-    enum status status =
-        source_list(source->dir, backup_header_store(backup), &names, problem);
-    if (status == STATUS_OK) {
-        status = archive_chain_open(&source->chain, &names, backup, until_ms, problem);
-    }
+    const enum status status = source_choose(source, backup, until_ms, &names, problem);
     archive_names_close(&names);
     return status;
 }
@@ -127,8 +141,15 @@ enum status archive_source_verify(struct archive_source *source,
             "virtual_buckets, bucket_sessions_max and walk_kinds; use that "
             "cluster's settings");
     }
-    return archive_chain_verify(&source->chain, backup, source_verified, &shown_us,
-                                problem);
+    TRY(archive_chain_verify(&source->chain, backup, source_verified, &shown_us,
+                             problem));
+    if (source->chain.damaged > 0) {
+        log_event(LOG_WARN,
+                  "damaged archive files after the restored cut are left out, with their "
+                  "erasures",
+                  LOG_U64("files", source->chain.damaged));
+    }
+    return STATUS_OK;
 }
 
 /* --- Replaying ----------------------------------------------------------------------------- */

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "server/restore/later_privacy.h"
 
+#include <string.h>
+
 #include "server/access/key_set.h"
 #include "server/service/pseudonym.h"
 #include "shard/base/log.h"
@@ -81,20 +83,26 @@ static enum status later_decode_keys(struct slice row, struct arena *arena,
     return key_set_decode(out_stored->spec, arena, out_set);
 }
 
-static enum status later_revoke(struct later_pass *pass, struct slice later_row)
+static enum status later_revoke_listed(void *context, struct slice key_ids)
 {
+    struct later_pass *pass = context;
+    Google__Protobuf__Timestamp time = GOOGLE__PROTOBUF__TIMESTAMP__INIT;
     const struct document_row *row = document_row_of(pass->replica, DOCUMENT_API_KEYS);
     struct document_stored stored;
     struct slice command;
-    key_set *later, *own;
+    key_set *own;
     const uint64_t before = pass->applied;
-    TRY(later_decode_keys(later_row, &pass->arena, &stored, &later));
+    if (row->version == 0 || key_ids.size == 0) {
+        return STATUS_OK;
+    }
+    time.seconds = pass->file.cut.time_ms / 1000;
+    arena_reset(&pass->arena);
     TRY(later_decode_keys(buffer_slice(&row->bytes), &pass->arena, &stored, &own));
     for (size_t i = 0; i < own->n_keys; i++) {
         api_key *key = own->keys[i]->key;
-        const stored_key *then = key_set_find(later, key->key_id);
-        if (key->revoke_time == NULL && then != NULL && then->key->revoke_time != NULL) {
-            key->revoke_time = then->key->revoke_time;
+        if (key->revoke_time == NULL && memmem(key_ids.data, key_ids.size, key->key_id,
+                                               strlen(key->key_id)) != NULL) {
+            key->revoke_time = &time;
             pass->applied++;
             log_event(
                 LOG_WARN, "an API key stays revoked", LOG_STRING("key_id", key->key_id),
@@ -110,6 +118,25 @@ static enum status later_revoke(struct later_pass *pass, struct slice later_row)
     return archive_replay_command(pass->replica, command, 0);
 }
 
+static enum status later_revoke(struct later_pass *pass, struct slice later_row)
+{
+    struct document_stored stored;
+    struct buffer key_ids = {0};
+    key_set *later;
+    arena_reset(&pass->arena);
+    TRY(later_decode_keys(later_row, &pass->arena, &stored, &later));
+    for (size_t i = 0; i < later->n_keys; i++) {
+        const api_key *key = later->keys[i]->key;
+        if (key->revoke_time != NULL) {
+            buffer_append_slice(&key_ids, slice_from_string(key->key_id));
+            buffer_append(&key_ids, "\n", 1);
+        }
+    }
+    const enum status status = later_revoke_listed(pass, buffer_slice(&key_ids));
+    buffer_close(&key_ids);
+    return status;
+}
+
 static enum status later_metadata_entry(void *context, const struct archive_entry *entry)
 {
     struct later_pass *pass = context;
@@ -123,7 +150,6 @@ static enum status later_metadata_entry(void *context, const struct archive_entr
     while (entry_next(&reader, &command)) {
         if (command_peek(command, &peek) == STATUS_OK &&
             document_of_command(peek.kind) == DOCUMENT_API_KEYS) {
-            arena_reset(&pass->arena);
             TRY(later_revoke(pass, peek.payload));
         }
     }
@@ -141,6 +167,7 @@ enum status later_privacy_apply(const struct archive_chain *chain,
         .shard_id = shard->shard_id,
         .entry = customers ? NULL : later_metadata_entry,
         .privacy = customers ? later_privacy_page : NULL,
+        .revoked = customers ? NULL : later_revoke_listed,
         .context = &pass};
     enum status status = STATUS_OK;
     if (shard->table == KEY_TABLE_SKU) {

@@ -13,7 +13,8 @@ enum status archive_chain_read(const struct archive_chain *chain, size_t file,
 {
     const struct archive_name *name = &chain->files.items[file];
     char text[ARCHIVE_NAME_BYTES], path[PATH_MAX];
-    (void)snprintf(path, sizeof path, "%s/%s", chain->dir,
+    (void)snprintf(path, sizeof path, "%s/%s%s", chain->dir,
+                   name->foreign ? ARCHIVE_LATER_DIRECTORY "/" : "",
                    archive_name_format(name, text));
     const struct backup_stream stream = {.file = fopen(path, "rbe"), .name = text};
     if (stream.file == NULL) {
@@ -88,6 +89,16 @@ enum status archive_chain_open(struct archive_chain *chain,
                : STATUS_OK;
 }
 
+void archive_chain_add_foreign(struct archive_chain *chain,
+                               const struct archive_names *names)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        struct archive_name name = names->items[i];
+        name.foreign = true;
+        archive_names_add(&chain->files, &name);
+    }
+}
+
 static enum status chain_verify_file(struct archive_chain *chain, size_t file,
                                      const struct archive_cut *last,
                                      struct archive_summary *summary,
@@ -118,17 +129,25 @@ enum status archive_chain_verify(struct archive_chain *chain,
     chain->digest = chain->later - chain->first;
     chain->bytes = 0;
     chain->privacy_until_ms = backup->created_ms;
+    size_t kept = chain->first;
     for (size_t i = chain->first; status == STATUS_OK && i < chain->files.count; i++) {
-        const struct archive_name *name = &chain->files.items[i];
+        const struct archive_name name = chain->files.items[i];
         status = chain_verify_file(chain, i, &last, &summary, problem);
-        archive_cut_copy(&last, &summary.cut);
-        if (name->time_ms > chain->privacy_until_ms &&
-            (name->previous_ms <= chain->privacy_until_ms ||
-             !archive_cut_exceeds(&summary.previous, backup))) {
-            chain->privacy_until_ms = name->time_ms;
-        }
         progress(context, i + 1);
+        if (status == STATUS_CHECKSUM && i >= chain->later) {
+            status = STATUS_OK;
+            chain->damaged++;
+            continue;
+        }
+        chain->files.items[kept++] = name;
+        archive_cut_copy(&last, &summary.cut);
+        if (!name.foreign && name.time_ms > chain->privacy_until_ms &&
+            (name.previous_ms <= chain->privacy_until_ms ||
+             !archive_cut_exceeds(&summary.previous, backup))) {
+            chain->privacy_until_ms = name.time_ms;
+        }
     }
+    chain->files.count = status == STATUS_OK ? kept : chain->files.count;
     archive_summary_close(&summary);
     archive_cut_close(&last);
     return status;

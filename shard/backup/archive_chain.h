@@ -18,6 +18,7 @@ struct archive_chain {
     /* Set by archive_chain_verify. */
     uint64_t digest;
     uint64_t bytes;
+    size_t damaged; /* the number of files that it has left out */
     int64_t
         privacy_until_ms; /* the later files have every privacy change up to this time */
 };
@@ -28,7 +29,10 @@ MUST_USE enum status archive_chain_open(struct archive_chain *chain,
                                         const struct archive_names *names,
                                         const struct backup_header *backup,
                                         int64_t until_ms, struct problem *problem);
-/* Reads all files. `progress` gets the number that are done. */
+/* Appends the sorted files of ARCHIVE_LATER_DIRECTORY. */
+void archive_chain_add_foreign(struct archive_chain *chain,
+                               const struct archive_names *names);
+/* Reads all files, and leaves out the damaged ones after the restore point. `progress` gets the number that are done. */
 MUST_USE enum status archive_chain_verify(struct archive_chain *chain,
                                           const struct backup_header *backup,
                                           void (*progress)(void *context, size_t done),

@@ -151,11 +151,15 @@ static enum status archive_read_body(struct archive_reader *reader)
         TRY(frames_read(frames));
         if (frames->kind == FRAME_PAGE) {
             TRY(archive_read_page(reader));
-        } else if (frames->kind != FRAME_PRIVACY) {
-            break;
-        } else if (visitor->privacy != NULL) {
-            TRY(visitor->privacy(visitor->context, buffer_slice(&frames->payload)));
+            continue;
         }
+        if (frames->kind != FRAME_PRIVACY && frames->kind != FRAME_REVOKED) {
+            break;
+        }
+        enum status (*visit)(void *, struct slice) =
+            frames->kind == FRAME_PRIVACY ? visitor->privacy : visitor->revoked;
+        TRY(visit != NULL ? visit(visitor->context, buffer_slice(&frames->payload))
+                          : STATUS_OK);
     }
     return frames->kind != FRAME_END ||
                    (visitor->verifies && archive_next_span(reader, 0, &lacking))
@@ -169,7 +173,7 @@ enum status archive_read(const struct backup_stream *stream,
 {
     struct archive_reader reader = {
         .frames = {.stream = *stream,
-                   .remedy = "use another copy, or an earlier --until",
+                   .remedy = "use another copy, or an --until before it",
                    .problem = problem},
         .visitor = visitor,
         .walk = {.previous = &summary->previous, .cut = &summary->cut}};

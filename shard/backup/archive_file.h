@@ -2,12 +2,15 @@
 /*
  * An archive file has the log entries between two cuts, in frames (frames.h):
  *
- *     "SOUKARC" | version u8 | HEADER frame | PAGE frames | PRIVACY frames | END frame
+ *     "SOUKARC" | version u8 | HEADER frame | PAGE frames | PRIVACY and REVOKED frames | END frame
  *
  *     HEADER   the previous cut and this one (archive_cut.h), each after its size
  *     PAGE     holds: first index varint | per entry: term varint, size varint, payload
  *              Pages come in the order of archive_walk.
  *     PRIVACY  a page of the privacy feed (shard/base/journal_page.h) from after the previous cut
+ *     REVOKED  the ids of revoked API keys, one per line
+ *
+ * The first file of a chain has all that the feed keeps, and all revoked keys, for restores to before it.
  */
 #ifndef SOUK_SHARD_BACKUP_ARCHIVE_FILE_H
 #define SOUK_SHARD_BACKUP_ARCHIVE_FILE_H
@@ -33,6 +36,7 @@ struct archive_visitor {
     uint64_t shard_id; /* whose entries `entry` gets */
     enum status (*entry)(void *context, const struct archive_entry *entry);
     enum status (*privacy)(void *context, struct slice page);
+    enum status (*revoked)(void *context, struct slice key_ids);
     void *context;
     bool header_only;
     bool verifies; /* that the pages have exactly the entries between the cuts */

@@ -25,8 +25,15 @@ bool archive_time_parse(const char *text, int64_t *out_ms)
 {
     int64_t seconds;
     int32_t nanos;
-    if (!calendar_parse(text, CALENDAR_RFC_3339, &seconds, &nanos) &&
-        !calendar_parse(text, CALENDAR_TYPED, &seconds, &nanos)) {
+    char joined[2 * ARCHIVE_TIME_BYTES];
+    (void)snprintf(joined, sizeof joined, "%s", text);
+    char *space = strchr(joined, ' ');
+    if (space != NULL) {
+        *space = 'T';
+    }
+    if (!calendar_parse(joined, CALENDAR_RFC_3339, &seconds, &nanos) &&
+        (strchr(text, 'Z') == NULL ||
+         !calendar_parse(text, CALENDAR_TYPED, &seconds, &nanos))) {
         return false;
     }
     *out_ms = seconds * 1000 + nanos / (1000 * 1000);

@@ -16,11 +16,15 @@
 #define ARCHIVE_DIRECTORY "archive"
 /* In that directory, after souk backup fetch --until: the time to restore. */
 #define ARCHIVE_UNTIL_NAME "until"
+/* In that directory too: the files of the timelines that followed, for their privacy changes. */
+#define ARCHIVE_LATER_DIRECTORY "later"
 
 enum {
     ARCHIVE_NAME_BYTES = 96,
     /* Another node's clock may have dated a backup, so its files begin this much earlier. */
     ARCHIVE_OVERLAP_MS = 60 * 1000,
+    ARCHIVE_SKEW_MS =
+        10 * 1000, /* a time to restore may be this far ahead of the clock */
     ARCHIVE_TIME_BYTES = sizeof "2026-03-01T14:05:00.123Z",
 };
 
@@ -30,6 +34,7 @@ struct archive_name {
     uint32_t store;
     uint64_t timeline;
     bool first;
+    bool foreign; /* not in the name: it lies in ARCHIVE_LATER_DIRECTORY */
 };
 
 /* Zeroed at first. */
@@ -43,7 +48,7 @@ struct archive_time {
     char text[ARCHIVE_TIME_BYTES];
 };
 struct archive_time archive_time_format(int64_t time_ms);
-/* RFC 3339, or UTC as people type it. */
+/* RFC 3339, also with a space for the T. A time without a zone could be an hour after the mistake. */
 bool archive_time_parse(const char *text, int64_t *out_ms);
 
 const char *archive_name_format(const struct archive_name *name,

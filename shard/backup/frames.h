@@ -32,6 +32,7 @@ enum frame_kind {
     FRAME_PAGE = 2,
     FRAME_END = 3,
     FRAME_PRIVACY = 4,
+    FRAME_REVOKED = 5,
 };
 
 /* Appends the payload of a PAGE. */

@@ -295,6 +295,9 @@ enum status privacy_feed_read(const struct customer_shard *shard, int64_t now_ms
             !privacy_precedes(cursors[b]->previous, page->next_index, page->next_sub)) {
             cursors[b] = cursors[b]->previous;
         }
+        if (page->next_index == 0 && page->next_sub == UINT32_MAX) {
+            cursors[b] = bucket->entries.next;
+        }
     }
     page->changes = arena_alloc(arena, PRIVACY_PAGE_CHANGES * sizeof *page->changes);
     const struct journal_change *next = privacy_next(feed, cursors);

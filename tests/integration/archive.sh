@@ -42,8 +42,9 @@ must 1 location put main
 for sku in TEA CUP OLD; do must 1 sku put $sku --name $sku --price '6.00 EUR'; done
 must 1 stock set TEA main 100
 must 1 stock set CUP main 100000
-for name in ada eve; do must 1 customer put $name tier=gold; done
+for name in ada bob cy eve; do must 1 customer put $name tier=gold; done
 new_key first
+new_key spare
 backup_is 1 .restore_time archive "$vault" --once
 oldest=$(names "$vault")
 
@@ -112,8 +113,9 @@ must 1 customer consent ada personalization withdrawn
 revoke second
 exported 1 > "$folder/last.state"
 backup_is 1 .restore_time archive "$vault" --once
-backup_is 4 .restore_time archive "$vault" --once
-node_kill 1 2 3 4
+node_kill 1 2 3
+backup_is 4 '.pruned | length == 1' run "$vault" --keep 1
+node_kill 4
 rm -r "$folder"/node[234]
 
 refused "ran side by side" offline fetch "$vault" "$folder/guess"
@@ -121,6 +123,7 @@ fetch last '.timeline == "original"' --timeline original
 node_up 2 --restore "$folder/last"
 exports_as 2 "$folder/last.state"
 node_kill 2
+refused "past time" offline fetch "$vault" "$folder/guess" --until 2199-01-01T00:00:00Z
 echo "ok - a drill has its own timeline, prunes no other, and makes a restore ask"
 
 fetch earlier ".restore_time == \"$before_mistake\" and .privacy_time > .restore_time" --timeline original --until "$before_mistake"
@@ -142,8 +145,24 @@ diff <(grep -Ev '"(phone|eve|ada)"' "$folder/day.state") <(grep -v '"ada"' "$fol
 audited 5
 # shellcheck disable=SC2046
 await "equal replicas" 60 verified 5 $(shard_ids 5)
-node_kill 5 6 7
 echo "ok - a cluster returns to before a mistake, with the later erasures, withdrawals and revocations"
+
+# That cluster is now the real one, and the drill's files are deleted. It then has to go back further.
+drill=$(offline list "$vault" -o json | jq -r '.backups[-1].timeline')
+find "$vault" -name "*-$drill*" -delete
+must 5 customer erase ada --yes
+must 5 key revoke "$(souk_at 5 key list -o json | jq -er '.keys[] | select(.name == "spare").key_id')"
+backup_is 5 .restore_time archive "$vault" --once
+must 5 customer erase bob --yes
+backup_is 5 .restore_time archive "$vault" --once
+node_kill 5 6 7
+fetch again '.timeline == "original"' --until "$before_mistake"
+node_up 9 --restore "$folder/again"
+for name in ada bob eve; do refused NOT_FOUND souk_at 9 customer get $name; done
+refused UNAUTHENTICATED with_key 9 spare
+must 9 customer get cy
+node_kill 9
+echo "ok - a second return to the old timeline has the erasures and revocations of the new one"
 
 files=("$vault"/archive/*-0000000000000000*.archive)
 backup_is 1 '.archive_files > 0' verify "$vault" --timeline original
@@ -155,6 +174,8 @@ mv "$folder/aside" "${files[1]}"
 truncate -s -1 "${files[-2]}"
 refused "truncated" offline verify "$vault" --timeline original
 refused "truncated" offline fetch "$vault" "$folder/short" --timeline original
+fetch before-damage '.privacy_time == .restore_time' --timeline original --until "$(date -ud "@$(basename "${files[-3]}" | sed -E 's/(.{10})(...).*/\1.\2/')" +%FT%T.%3NZ)"
+grep -q "damaged and left out" "$folder/out.err" || fail "no warning of the damaged file: $(< "$folder/out.err")"
 fetched=("$folder"/last/archive/*.archive)
 rm "${fetched[-2]}"
 refused "lacks the changes" timeout 60 "$bin/soukd" --dir "$folder/node8" --restore "$folder/last" --no-serve

@@ -76,11 +76,32 @@ purged ann || fail "ann is still in $(canary_files ann)"
 node_stop 1
 node_up 1 --erase-purge-s 4
 must customer put canary-bob-id
+must key create --role storefront --name shop
+archived
+before_gap=$(jq -r .restore_time "$folder/out.json")
+must key revoke "$(souk_at 1 key list -o json | jq -er '.keys[0].key_id')"
 must customer erase canary-bob-id --yes
 await "the purge's deadline" 60 purged bob
 archived
 had_gap || fail "no warning of the gap: $(< "$folder/out.err")"
 echo "ok - a purge waits for the archive, until its deadline"
+
+backup_is 1 ".restore_time == \"$before_gap\"" fetch "$vault" "$folder/before-gap" --until "$before_gap"
+node_up 3 --restore "$folder/before-gap"
+refused NOT_FOUND souk_at 3 customer get canary-bob-id
+souk_at 3 key list -o json | jq -e '.keys[0].revoke_time' > /dev/null || fail "the key works again"
+echo "ok - erasures and revocations within a gap apply to a restore to before it"
+
+"$bin/souk" --address "$(address 1)" backup archive "$vault" --interval 200ms 2> "$folder/archiver.log" &
+await "the archiver" 30 grep -q "stored up to" "$folder/archiver.log"
+mv "$vault" "$folder/aside"
+await "the failure" 30 grep -q "cannot write" "$folder/archiver.log"
+mv "$folder/aside" "$vault"
+failed=$EPOCHSECONDS
+has_resumed() { [ "$(metric souk_journal_shipped_timestamp_seconds)" -gt "$failed" ]; }
+await "the archiver to resume" 30 has_resumed
+kill $!
+echo "ok - the archiver outlasts a location that fails for a while"
 
 backup_is 1 '.pruned | length == 3' run "$vault" --keep 1
 backup_is 1 .restore_time verify "$vault"

@@ -2,6 +2,7 @@
 #include "client/cli/backup/archive_files.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "client/cli/core/progress.h"
 
@@ -16,38 +17,58 @@ static enum status files_verify(const struct archive_fetch *fetch, const char *d
     struct progress progress;
     chain->dir = dir;
     TRY(archive_chain_open(chain, fetch->names, fetch->backup, fetch->until_ms, problem));
+    archive_chain_add_foreign(chain, fetch->foreign);
     progress_init(&progress, stderr, false);
     progress_begin(&progress, "verify", chain->files.count, progress_now_us());
     progress.share_only = true;
     return archive_chain_verify(chain, fetch->backup, files_verified, &progress, problem);
 }
 
+static enum status files_copy(const struct location *source,
+                              const struct archive_names *files, const char *target,
+                              struct location_copy *out_copy, struct problem *problem)
+{
+    char text[ARCHIVE_NAME_BYTES];
+    struct location_names names = {0};
+    for (size_t i = 0; i < files->count; i++) {
+        location_names_add(&names, archive_name_format(&files->items[i], text));
+    }
+    const enum status status =
+        location_fetch_all(source, &names, target, out_copy, problem);
+    location_names_close(&names);
+    return status;
+}
+
 enum status archive_files_fetch(const struct archive_fetch *fetch,
                                 struct archive_chain *out_chain, struct problem *problem)
 {
-    char source_path[PATH_MAX], target_path[PATH_MAX], text[ARCHIVE_NAME_BYTES];
+    char source_path[PATH_MAX], target_path[PATH_MAX], later_path[PATH_MAX];
     const struct location source =
         location_child(fetch->location, ARCHIVE_DIRECTORY, source_path);
     struct archive_names needed = {0};
-    struct location_names names = {0};
-    struct location_copy copy = {0};
+    struct location_copy copy = {0}, later = {0};
     *out_chain = (struct archive_chain){0};
     (void)archive_names_select(fetch->names, fetch->backup->created_ms, fetch->until_ms,
                                &needed);
-    for (size_t i = 0; i < needed.count; i++) {
-        location_names_add(&names, archive_name_format(&needed.items[i], text));
-    }
     const char *target = fetch->dir == NULL
                              ? NULL
                              : location_child(&(struct location){.text = fetch->dir},
                                               ARCHIVE_DIRECTORY, target_path)
                                    .text;
-    enum status status = location_fetch_all(&source, &names, target, &copy, problem);
+    enum status status = files_copy(&source, &needed, target, &copy, problem);
+    if (status == STATUS_OK && target != NULL && fetch->foreign->count > 0) {
+        (void)mkdir(target, 0700); /* the copy reports a failure */
+        status = files_copy(&source, fetch->foreign,
+                            location_child(&(struct location){.text = target},
+                                           ARCHIVE_LATER_DIRECTORY, later_path)
+                                .text,
+                            &later, problem);
+    }
     status =
         status == STATUS_OK ? files_verify(fetch, copy.dir, out_chain, problem) : status;
     out_chain->dir = NULL;
     location_copy_close(&copy);
-    location_names_close(&names);
+    location_copy_close(&later);
     archive_names_close(&needed);
     return status;
 }

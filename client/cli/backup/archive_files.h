@@ -8,7 +8,8 @@
 
 struct archive_fetch {
     const struct location *location;
-    const struct archive_names *names; /* of the backup's timeline */
+    const struct archive_names *names;   /* of the backup's timeline */
+    const struct archive_names *foreign; /* of the timelines after it; only with `dir` */
     const struct backup_header *backup;
     int64_t until_ms;
     const char *dir; /* gets the subdirectory `archive`; NULL: only verify */

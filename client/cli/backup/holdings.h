@@ -11,7 +11,13 @@ struct holdings {
     struct location_listing backups;
     struct archive_names archive;
     struct segment_list journal;
+    struct archive_names beginnings; /* only their times, stores and timelines */
 };
+
+/* Notes a restored cluster's first backup in an empty file, because pruning would hide when it began. */
+MUST_USE enum status holdings_note_beginning(const struct location *location,
+                                             const struct backup_name *first,
+                                             struct problem *problem);
 
 /* As location_list. Close the result whatever the status. */
 MUST_USE enum status holdings_list(const struct location *location, const char *wanted,
@@ -33,13 +39,20 @@ bool holdings_has_segment(const struct holdings *holdings,
 
 /* The times of a timeline's files. */
 struct timeline_span {
-    int64_t first_ms; /* of its oldest backup */
+    int64_t first_ms; /* of its first backup */
     int64_t last_ms;
     int64_t archive_ms; /* of the newest file of each kind; 0: there is none */
     int64_t journal_ms;
 };
 struct timeline_span holdings_span(const struct holdings *holdings,
                                    const struct backup_name *backup);
+
+/* Adds the archive files of the timelines that began after the backup's had ended, and ran beside no other. */
+void holdings_successors(const struct holdings *holdings,
+                         const struct backup_name *backup, struct archive_names *out);
+/* The newest backup of another timeline of that store; NULL if there is none. */
+const struct backup_name *holdings_other_timeline(const struct holdings *holdings,
+                                                  const struct backup_name *backup);
 
 struct backup_wish {
     bool has_timeline;

@@ -184,33 +184,21 @@ static bool archiver_write_entries(struct archiver *archiver,
     return ok;
 }
 
-static void archiver_add_position(json_t *positions, uint64_t first_hash,
-                                  uint64_t last_hash, uint64_t log_index)
+static json_t *archiver_position(uint64_t first_hash, uint64_t last_hash,
+                                 uint64_t log_index, uint32_t log_sub)
 {
-    json_array_append_new(positions, json_pack("{s:s, s:o, s:o, s:o}", "feed",
-                                               "JOURNAL_FEED_PRIVACY", "first_hash",
-                                               archiver_number(first_hash), "last_hash",
-                                               archiver_number(last_hash), "log_index",
-                                               archiver_number(log_index)));
+    return json_pack("{s:s, s:o, s:o, s:o, s:I}", "feed", "JOURNAL_FEED_PRIVACY",
+                     "first_hash", archiver_number(first_hash), "last_hash",
+                     archiver_number(last_hash), "log_index", archiver_number(log_index),
+                     "log_sub", (json_int_t)log_sub);
 }
 
-/* Reads the privacy feed from the recorded cut to its end. Without one, it only switches the feed on. */
-static bool archiver_write_privacy(struct archiver *archiver,
-                                   struct backup_writer *writer)
+/* Reads the privacy feed from a position, which it takes over, to its end. `writer` may be NULL. */
+static bool archiver_read_privacy(struct archiver *archiver, json_t *from,
+                                  struct backup_writer *writer)
 {
-    const struct archive_cut *from = &archiver->cut;
-    json_t *positions = json_array(), *read = NULL;
+    json_t *positions = json_pack("[o]", from), *read = NULL;
     bool ok = true;
-    if (from->shard_count == 0) {
-        archiver_add_position(positions, 0, UINT64_MAX, 0);
-    }
-    for (size_t i = 0; i < from->shard_count; i++) {
-        const struct backup_shard *shard = &from->shards[i].at;
-        if (shard->table == ARCHIVE_TABLE_CUSTOMER && from->shards[i].retired_by == 0) {
-            archiver_add_position(positions, shard->range_start, shard->range_end - 1,
-                                  shard->index + 1);
-        }
-    }
     for (size_t i = 0; ok && i < json_array_size(positions); json_decref(read)) {
         ok = archiver_call(archiver, "BackupService/ReadJournal",
                            json_pack("{s:O}", "position", json_array_get(positions, i)),
@@ -225,10 +213,56 @@ static bool archiver_write_privacy(struct archiver *archiver,
         i += json_object_get(read, "complete_time") != NULL;
     }
     json_decref(positions);
+    return ok;
+}
+
+static bool archiver_write_privacy(struct archiver *archiver,
+                                   struct backup_writer *writer)
+{
+    const struct archive_cut *from = &archiver->cut;
+    bool ok = true;
+    for (size_t i = 0; ok && i < from->shard_count; i++) {
+        const struct backup_shard *shard = &from->shards[i].at;
+        if (shard->table == ARCHIVE_TABLE_CUSTOMER && from->shards[i].retired_by == 0) {
+            ok = archiver_read_privacy(archiver,
+                                       archiver_position(shard->range_start,
+                                                         shard->range_end - 1,
+                                                         shard->index + 1, 0),
+                                       writer);
+        }
+    }
     return ok || !archiver_failed_with(archiver, "RESUME_POINT_COMPACTED")
                ? ok
                : archiver_note_gap(archiver, "the cluster no longer has the erasures and "
                                              "withdrawals since the last cut");
+}
+
+/* The privacy changes of a gap, or since a restore, as far as the cluster still has them. */
+static bool archiver_write_earlier_privacy(struct archiver *archiver,
+                                           struct backup_writer *writer)
+{
+    json_t *response = NULL, *key;
+    size_t i;
+    if (!archiver_read_privacy(archiver, archiver_position(0, UINT64_MAX, 0, UINT32_MAX),
+                               writer) &&
+        !archiver_failed_with(archiver, "RESUME_POINT_COMPACTED")) {
+        return false;
+    }
+    if (!archiver_call(archiver, "KeyService/ListKeys", json_object(), &response)) {
+        return false;
+    }
+    buffer_clear(&archiver->bytes);
+    json_array_foreach(json_object_get(response, "keys"), i, key)
+    {
+        if (json_object_get(key, "revoke_time") != NULL) {
+            buffer_append_slice(&archiver->bytes,
+                                slice_from_string(field_text(key, "key_id")));
+            buffer_append(&archiver->bytes, "\n", 1);
+        }
+    }
+    json_decref(response);
+    return archiver_wrote(
+        archiver, frames_write(writer, FRAME_REVOKED, buffer_slice(&archiver->bytes)));
 }
 
 /* A remote gets the file under its name, because a bucket shows only whole objects and may forbid renaming. */
@@ -239,9 +273,11 @@ static bool archiver_store(struct archiver *archiver, const struct archive_cut *
         location_child(&archiver->location, ARCHIVE_DIRECTORY, path);
     const bool renames = directory.remote == NULL;
     struct location_file file;
-    archive_name_format(&(struct archive_name){cut->time_ms, archiver->cut.time_ms,
-                                               cut->store, cut->timeline,
-                                               !archiver->cut_has_file},
+    archive_name_format(&(struct archive_name){.time_ms = cut->time_ms,
+                                               .previous_ms = archiver->cut.time_ms,
+                                               .store = cut->store,
+                                               .timeline = cut->timeline,
+                                               .first = !archiver->cut_has_file},
                         name);
     (void)snprintf(written, sizeof written, "%s%s", name, renames ? BACKUP_PARTIAL : "");
     if ((renames ? location_open(&directory, written, true, &file, &archiver->problem)
@@ -253,6 +289,7 @@ static bool archiver_store(struct archiver *archiver, const struct archive_cut *
     bool ok =
         archiver_wrote(archiver, archive_write_header(&writer, &archiver->cut, cut)) &&
         archiver_write_entries(archiver, cut, &writer) &&
+        (archiver->cut_has_file || archiver_write_earlier_privacy(archiver, &writer)) &&
         archiver_write_privacy(archiver, &writer) &&
         archiver_wrote(archiver, backup_write_end(&writer));
     if (!ok) {
@@ -278,7 +315,9 @@ static bool archiver_round(struct archiver *archiver)
     json_t *request = NULL;
     archiver->gap[0] = '\0';
     archiver->problem.status = STATUS_OK;
-    bool ok = begins ? archiver_write_privacy(archiver, NULL) &&
+    /* Reading the end of the privacy feed switches it on. */
+    bool ok = begins ? archiver_read_privacy(
+                           archiver, archiver_position(0, UINT64_MAX, 0, 0), NULL) &&
                            archiver_take_cut(archiver, &cut, &request)
                      : archiver_take_next_cut(archiver, &cut, &request) &&
                            archiver_store(archiver, &cut);
@@ -413,11 +452,18 @@ static enum command_exit archiver_run(struct archiver *archiver)
         fprintf(stderr, "archive   stored up to %s, and continuing\n",
                 archive_time_format(archiver->cut.time_ms).text);
     }
-    while (result == COMMAND_OK && !cli_switch(cli, "once")) {
+    for (uint64_t stored_us = progress_now_us();
+         result == COMMAND_OK && !cli_switch(cli, "once");) {
         const uint64_t now_us = progress_now_us();
         archiver_sleep(
             archiver->due_us > now_us ? (int64_t)(archiver->due_us - now_us) / 1000 : 0);
         result = archiver_next(archiver);
+        stored_us = result == COMMAND_OK ? progress_now_us() : stored_us;
+        /* A location that fails is tried again with the next cut. */
+        if (archiver->restorable && archiver->problem.status != STATUS_OK &&
+            progress_now_us() - stored_us < (uint64_t)archiver->retry_ms * 1000) {
+            result = COMMAND_OK;
+        }
     }
     if (result == COMMAND_OK) {
         json_t *shown = json_object();

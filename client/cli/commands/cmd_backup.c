@@ -195,6 +195,21 @@ static enum status run_publish(const struct backup_job *job, const char *name,
         job->location->text);
 }
 
+static void run_note_beginning(const struct backup_job *job,
+                               const struct location_listing *listing)
+{
+    struct problem problem;
+    size_t own = 0;
+    for (size_t i = 0; i < listing->count; i++) {
+        const struct backup_name *name = &listing->entries[i].name;
+        own += !name->partial && backup_name_same_timeline(name, &job->name);
+    }
+    if (job->name.timeline != 0 && own == 1 &&
+        holdings_note_beginning(job->location, &job->name, &problem) != STATUS_OK) {
+        fprintf(stderr, "warning: %s\n", problem.message);
+    }
+}
+
 static enum command_exit run_record(struct backup_job *job, const char *name,
                                     json_t *shown)
 {
@@ -417,6 +432,9 @@ enum command_exit backup_run(struct cli *cli, const struct backup_interlude *int
     json_t *shown = json_pack("{s:s}", "name", name);
     output_time(shown, "create_time", job.name.created_ms);
     result = backup_exit(cli, run_publish(&job, name, &listing, &problem), &problem);
+    if (result == COMMAND_OK) {
+        run_note_beginning(&job, &listing);
+    }
     if (result == COMMAND_OK && keep > 0 &&
         !run_is_alone(&job, &listing, run_last_recorded_ms(cli))) {
         retention.keep = 0;

@@ -81,6 +81,7 @@ struct restore_point {
     char file[LOCATION_NAME_BYTES]; /* "" is the location itself */
     struct backup_name backup;      /* all 0 for a file with another kind of name */
     struct archive_names names;     /* of its timeline; empty: the backup stands alone */
+    struct archive_names foreign;   /* of the timelines after it */
     struct backup_summary summary;
     struct archive_chain chain;
     struct problem problem;
@@ -91,8 +92,12 @@ static bool point_time_option(struct cli *cli, const char *name, int64_t now_ms,
 {
     const char *text = cli_option(cli, name);
     *out_ms = text == NULL ? INT64_MAX : now_ms;
-    if (text != NULL && strcmp(text, "now") != 0 && !archive_time_parse(text, out_ms)) {
-        cli_usage(cli, "--%s needs a time such as 2026-03-01T14:05:00Z, or now", name);
+    if (text != NULL && strcmp(text, "now") != 0 &&
+        (!archive_time_parse(text, out_ms) || *out_ms > now_ms + ARCHIVE_SKEW_MS)) {
+        cli_usage(
+            cli,
+            "--%s needs a past time with a zone, such as 2026-03-01T14:05:00Z, or now",
+            name);
         return false;
     }
     return true;
@@ -140,14 +145,24 @@ static enum status point_choose(struct restore_point *point, bool prefers_single
             (void)snprintf(point->file, sizeof point->file, BACKUP_FILE_NAME);
         }
     }
+    if (point->file[0] == '\0' && wanted == NULL && listing->count > 0 &&
+        listing->entries[0].name.created_ms > point->wish.until_ms) {
+        return problem_set(&point->problem, STATUS_NOT_FOUND, "",
+                           "%.120s has no backup of that time; its oldest is from %s",
+                           point->location.text,
+                           archive_time_format(listing->entries[0].name.created_ms).text);
+    }
     if (point->file[0] == '\0' && (!listing->is_file || wanted != NULL)) {
         return problem_set(&point->problem, STATUS_NOT_FOUND, "",
-                           "%.120s has no backup%s%.60s; see souk backup list",
+                           "%.100s has no backup%s%.60s; see souk backup list%s",
                            point->location.text,
                            wanted != NULL ? " named "
                            : narrowed     ? " of that time or timeline"
                                           : "",
-                           wanted != NULL ? wanted : "");
+                           wanted != NULL ? wanted : "",
+                           point->location.remote != NULL && listing->count == 0
+                               ? ", and check a crypt remote's password"
+                               : "");
     }
     if (backup_name_parse(point->file, &point->backup)) {
         holdings_archive(&point->holdings, &point->backup, &point->names);
@@ -162,6 +177,7 @@ static enum status point_read_archive(struct restore_point *point, const char *d
 {
     const struct archive_fetch fetch = {.location = &point->location,
                                         .names = &point->names,
+                                        .foreign = &point->foreign,
                                         .backup = &point->summary.header,
                                         .until_ms = point->wish.until_ms,
                                         .dir = dir};
@@ -206,6 +222,7 @@ static enum command_exit point_show(struct restore_point *point, enum status sta
     backup_header_close(&point->summary.header);
     archive_chain_close(&point->chain);
     archive_names_close(&point->names);
+    archive_names_close(&point->foreign);
     holdings_close(&point->holdings);
     return status == STATUS_OK ? COMMAND_OK
                                : cli_problem(point->cli, "%s", point->problem.message);
@@ -230,12 +247,28 @@ static enum status verify_no_loss(struct restore_point *point)
                      archive_time_format(after->previous_ms).text);
 }
 
+static void verify_name_unread(const struct restore_point *point)
+{
+    size_t earlier = 0;
+    for (size_t i = 0; point->names.count > 0 && i < point->holdings.backups.count; i++) {
+        const struct backup_name *name = &point->holdings.backups.entries[i].name;
+        earlier += !name->partial && backup_name_same_timeline(name, &point->backup) &&
+                   name->created_ms < point->backup.created_ms;
+    }
+    if (earlier > 0 && cli_option(point->cli, "name") == NULL) {
+        fprintf(stderr,
+                "note: %zu earlier backups are not read; verify each with --name\n",
+                earlier);
+    }
+}
+
 static enum status verify_location(struct restore_point *point)
 {
     TRY(point_choose(point, true, INT64_MAX));
     TRY(backup_check(&point->location, point->file, NULL, NULL, &point->summary,
                      &point->problem));
     TRY(verify_no_loss(point));
+    verify_name_unread(point);
     if (point->location.remote != NULL && access(location_scratch(), W_OK) != 0 &&
         point->names.count + point->holdings.journal.count > 0) {
         fprintf(stderr,
@@ -347,20 +380,46 @@ static enum status fetch_note_until(struct restore_point *point,
     return location_finish(&file, &point->problem);
 }
 
-static void fetch_warn_of_privacy(const struct restore_point *point)
+static void fetch_warn_of_time(const struct restore_point *point)
 {
-    int64_t newest_ms = 0;
-    for (size_t i = 0; i < point->holdings.backups.count; i++) {
-        const struct backup_name *other = &point->holdings.backups.entries[i].name;
-        newest_ms = other->store == point->backup.store && !other->partial
-                        ? other->created_ms
-                        : newest_ms;
-    }
-    if (point->wish.until_ms != INT64_MAX && newest_ms > point->chain.privacy_until_ms) {
+    const struct archive_chain *chain = &point->chain;
+    const struct backup_name *other =
+        holdings_other_timeline(&point->holdings, &point->backup);
+    const int64_t last_ms = holdings_span(&point->holdings, &point->backup).last_ms;
+    if (other != NULL && !point->wish.has_timeline &&
+        cli_option(point->cli, "name") == NULL) {
         fprintf(stderr,
-                "warning: this timeline's archive has erasures, withdrawals and key "
-                "revocations only up to %s; repeat the later ones after the restore\n",
-                archive_time_format(point->chain.privacy_until_ms).text);
+                "warning: this is the timeline %s. The timeline %s wrote here until %s; "
+                "if that is "
+                "the real cluster's, choose it with --timeline\n",
+                timeline_format(point->backup.timeline).text,
+                timeline_format(other->timeline).text,
+                archive_time_format(holdings_span(&point->holdings, other).last_ms).text);
+    }
+    if (point->wish.until_ms == INT64_MAX) {
+        return;
+    }
+    const struct archive_name *next =
+        chain->later < chain->files.count ? &chain->files.items[chain->later] : NULL;
+    if (next != NULL && !next->foreign && next->previous_ms > point_time_ms(point) &&
+        point->wish.until_ms > point_time_ms(point)) {
+        fprintf(
+            stderr,
+            "warning: the archive has a gap from %s to %s, so this restores its start\n",
+            archive_time_format(point_time_ms(point)).text,
+            archive_time_format(next->previous_ms).text);
+    }
+    if (chain->damaged > 0) {
+        fprintf(stderr, "warning: %zu later files are damaged and left out\n",
+                chain->damaged);
+    }
+    if (last_ms > chain->privacy_until_ms ||
+        (other != NULL && other->created_ms > chain->privacy_until_ms)) {
+        fprintf(
+            stderr,
+            "warning: the files may lack erasures, withdrawals and key revocations from "
+            "after %s; repeat them after the restore\n",
+            archive_time_format(chain->privacy_until_ms).text);
     }
 }
 
@@ -369,6 +428,10 @@ static enum status fetch_into(struct restore_point *point, const struct location
 {
     bool taken = false;
     fetch_decide_archive(point);
+    if (point->wish.until_ms != INT64_MAX && !point->wish.has_timeline &&
+        point->backup.created_ms != 0) {
+        holdings_successors(&point->holdings, &point->backup, &point->foreign);
+    }
     TRY(backup_probe(target, &taken, &point->problem));
     enum status status =
         taken ? fetch_compare(point, target) : fetch_download(point, target);
@@ -378,7 +441,7 @@ static enum status fetch_into(struct restore_point *point, const struct location
         location_discard(target, FETCH_PARTIAL);
         return status;
     }
-    fetch_warn_of_privacy(point);
+    fetch_warn_of_time(point);
     return taken ? STATUS_OK
                  : location_rename(target, FETCH_PARTIAL, BACKUP_FILE_NAME,
                                    &point->problem);

@@ -159,9 +159,10 @@ TEST(archive_name, has_a_golden_form)
 TEST(archive_name, the_chain_passes_an_abandoned_file_and_ends_at_a_gap)
 {
     /* The archiver stopped after storing 30, and began again at 60. The file of 80 is lost. */
-    struct archive_name items[] = {{20, 10, 0, 0, true},  {30, 20, 0, 0, false},
-                                   {40, 20, 0, 0, false}, {50, 40, 0, 0, false},
-                                   {70, 60, 0, 0, true},  {90, 80, 0, 0, false}};
+    struct archive_name items[] = {
+        {20, 10, 0, 0, true, false},  {30, 20, 0, 0, false, false},
+        {40, 20, 0, 0, false, false}, {50, 40, 0, 0, false, false},
+        {70, 60, 0, 0, true, false},  {90, 80, 0, 0, false, false}};
     const struct archive_names names = {.items = items,
                                         .count = sizeof items / sizeof *items};
     struct archive_names chosen = {0};
@@ -178,4 +179,14 @@ TEST(archive_name, the_chain_passes_an_abandoned_file_and_ends_at_a_gap)
     EXPECT_EQ(archive_names_select(&names, 15, 25, &chosen), 1);
     EXPECT_EQ(chosen.items[1].time_ms, 40);
     archive_names_close(&chosen);
+}
+
+TEST(archive_name, a_time_needs_a_zone)
+{
+    int64_t time_ms = 0;
+    EXPECT(archive_time_parse("2026-03-01 03:00:15.123+01:00", &time_ms));
+    EXPECT_EQ(time_ms, 1772330415123);
+    EXPECT(archive_time_parse("2026-03-01T02:00Z", &time_ms));
+    EXPECT_EQ(time_ms, 1772330400000);
+    EXPECT(!archive_time_parse("2026-03-01 02:00:15", &time_ms));
 }

@@ -50,7 +50,9 @@ TEST(holdings, a_time_chooses_the_last_backup_that_has_nothing_later)
     EXPECT_OK(
         choose(6, (struct backup_wish){.asks = true, .until_ms = 4LL * HOUR_MS}, &hour));
     EXPECT_EQ(hour, 3);
-    EXPECT_OK(choose(6, (struct backup_wish){.until_ms = 3LL * HOUR_MS + 1}, &hour));
+    EXPECT_OK(choose(3, (struct backup_wish){.until_ms = 3LL * HOUR_MS + 1}, &hour));
+    EXPECT_EQ(hour, 1);
+    EXPECT_OK(choose(6, (struct backup_wish){.until_ms = HOUR_MS + 1}, &hour));
     EXPECT_EQ(hour, 1);
     EXPECT_OK(choose(6, (struct backup_wish){.until_ms = HOUR_MS - 1}, &hour));
     EXPECT_EQ(hour, 0);

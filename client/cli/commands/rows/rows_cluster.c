@@ -173,7 +173,7 @@ static const struct command rows[] = {
      "never replaces another backup. It needs no server.\n",
      "  souk backup fetch rclone:s3:shop-backups/souk ./restore\n"
      "  souk backup fetch rclone:s3:shop-backups/souk ./restore --until 2026-03-01T14:05:00Z\n",
-     {{"until", "TIME", "return to the last cut up to this time, which is UTC unless it has a zone (the newest)"},
+     {{"until", "TIME", "return to the last cut up to this time, which needs a zone (the newest)"},
       {"timeline", "TIMELINE", "the cluster to restore, if several have written here; see souk backup list"},
       {"name", "NAME", "a backup in the location; without --until, that backup alone"},
       {"as-of", "TIME", "ignore later files, so that all nodes get the same from an archive that still grows"}}, cli_backup_fetch},
