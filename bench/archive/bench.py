@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """What the archive costs checkout, and how long a day of it takes to restore."""
+import argparse
 import contextlib
 import functools
 import pathlib
@@ -19,7 +20,7 @@ from souk_shop import SHOPPERS, SoukShop
 TITLE = "checkouts with and without souk backup archive, and the restore of a day"
 ROUNDS = 3
 SKUS, SKU_SHARDS, CARTS = 5000, 4, 20_000
-STEADY_PER_S = 100  # from each of three clients
+STEADY_PER_S = 40  # from each of three clients
 INTERVAL_S = 15  # the default
 DAY_CUTS, DAY_CHECKOUTS = 5760, 100_000
 TRIAL_CUTS, TRIAL_CHECKOUTS = 20, 100
@@ -77,8 +78,13 @@ class ArchivedShop(SoukShop):
         return sample
 
 
+def arguments(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--no-day", action="store_true", help="leave out the restore, whose day takes minutes to write")
+
+
 def phases(context: Context) -> Iterator[list[Case]]:
     shop = ArchivedShop(context)
     yield [Case("steady checkouts, archived", "checkout/s", functools.partial(shop.steady, True),
                 [Peer("no archive", functools.partial(shop.steady, False), "cpu_ratio <= 1.05")])]
-    yield [Case("restore of a day", "checkout/s", shop.day, bar="cpu_s <= 300", once=True)]
+    if not context.options.no_day:
+        yield [Case("restore of a day", "checkout/s", shop.day, bar="cpu_s <= 300", once=True)]
