@@ -166,7 +166,7 @@ fi
   fail "lists were enabled before finalizing"
 finalize() { souk_at 2 cluster finalize > /dev/null || fail "cluster finalize"; }
 archive() { souk_at 1 backup archive "$folder/vault" --once > "$folder/archive.out" 2>&1 || fail "$(< "$folder/archive.out")"; }
-[ "$old_level" -lt 4 ] || { souk_at 1 backup forget-journal > /dev/null && archive; }
+[ "$old_level" -lt 4 ] || archive
 [ "$from" = 0.1 ] || earlier_quote=$(quote 1)
 while_shopping final finalize
 judged final 3

@@ -257,7 +257,7 @@ static void verify_name_unread(const struct restore_point *point)
     }
     if (earlier > 0 && cli_option(point->cli, "name") == NULL) {
         fprintf(stderr,
-                "note: %zu earlier backups are not read; verify each with --name\n",
+                "note: earlier backups are not read; verify the other %zu with --name\n",
                 earlier);
     }
 }
