@@ -43,6 +43,7 @@ restores() { # NAME
 node_up 1
 archived
 [ "$(metric souk_journal_shipped_timestamp_seconds)" -gt $((EPOCHSECONDS - 60)) ] || fail "the alert's metric is not set"
+souk_at 1 status -o json | jq -e .archive_time > /dev/null || fail "souk status does not show the archive"
 write_mib A 3
 node_stop 1
 node_up 1

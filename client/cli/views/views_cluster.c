@@ -172,11 +172,18 @@ static const struct view journal_view = {
         {"replayed_step", view_omit}),
 };
 
+static const struct view archive_view = {
+    VIEW_FIELDS(
+        {"ship_time", view_time, "archive_time"},
+        {"cut", view_omit}),
+};
+
 static const struct view verified_backup_view = {
     VIEW_FIELDS(
         {"create_time", view_time, "last_backup_time"},
         {"name", view_value, "last_backup_name"},
         {"journal", view_inline, .view = &journal_view},
+        {"archive", view_inline, .view = &archive_view},
         {"restored", view_value, "last_backup_restored"}),
 };
 
